@@ -2,11 +2,10 @@ import ForgeDCOS
 import ForgeModel
 import SystemPackage
 
-/// Represents the decoded cluster file, with defaults filled in but node sets not yet expanded.
+/// The decoded cluster file, with defaults filled in but node sets not yet expanded.
 package struct ClusterFile: Hashable, Sendable {
   static let supportedVersion = 1
 
-  /// Commands look for a file with this name by default, and `init` writes it.
   static let defaultName = "dcosforge.yaml"
 
   var version = supportedVersion
@@ -39,12 +38,11 @@ extension ClusterFile {
     var resolvers: [IPv4Address] = []
     var domain: String?
 
-    /// Returns the configured gateway, or else the subnet's first host address.
     var effectiveGateway: IPv4Address { gateway ?? cidr.address.advanced(by: 1) ?? cidr.address }
   }
 
   struct Imported: Hashable, Sendable {
-    /// This is the ID of the imported cluster, or nil if the cluster is not imported.
+    /// The cluster's ID, or nil if it is not imported.
     var clusterID: String?
     var variant: ImportedSpec.Variant?
     var bootstrapURL: String?
@@ -66,21 +64,20 @@ extension ClusterFile {
     var nginx = Nginx()
   }
 
-  /// Configures the nginx container that serves the DC/OS installation files.
+  /// The container that serves the DC/OS installation files.
   struct Nginx: Hashable, Sendable {
     var image = "nginx:1.25"
     var archive: String?
     var archiveSHA256: SHA256Sum?
   }
 
-  /// Contains the VM size settings that a role or a node overrides. A nil value is inherited.
+  /// The size settings that a role or a node overrides. A nil value is inherited.
   struct SizeOverride: Hashable, Sendable {
     var memory: ByteCount?
     var vcpus: Int?
     var disk: ByteCount?
     var dataDisks: [DataDisk]?
 
-    /// Returns `size` with the overridden values replaced.
     func applied(to size: MachineSize) -> MachineSize {
       var applied = MachineSize(
         memory: memory ?? size.memory, vcpus: vcpus ?? size.vcpus, disk: disk ?? size.disk)
@@ -104,7 +101,6 @@ extension ClusterFile {
     var agent = SizeOverride()
     var publicAgent = SizeOverride()
 
-    /// Returns the default size with the role's overrides applied.
     func size(of role: NodeRole) -> MachineSize {
       let override =
         switch role {
@@ -117,17 +113,16 @@ extension ClusterFile {
     }
   }
 
-  /// Describes how to log in to an existing machine, which dcosforge does not create.
+  /// The login to a machine that dcosforge does not create.
   struct Existing: Hashable, Sendable {
-    /// This is an existing machine's SSH host key, as the line from its `.pub` file. It is nil if
-    /// dcosforge creates the node's VM.
+    /// The line from the host key's `.pub` file, or nil if dcosforge creates the node's VM.
     var hostKey: String?
     var host: String?
     var user: String?
     var port: Int?
   }
 
-  /// Represents one entry under `nodes`, which may describe several nodes.
+  /// One entry under `nodes`, which may describe several nodes.
   struct Nodes: Hashable, Sendable {
     var names: NodeSet?
     var role = NodeRole.agent
@@ -138,7 +133,7 @@ extension ClusterFile {
     var hypervisor: String?
     var existing = Existing()
 
-    /// These are the seven nodes of the built-in cluster, which is used if the file has no `nodes`.
+    /// The built-in cluster, for a file without `nodes`.
     static let defaults: [Nodes] = [
       group("lxcm02", .bootstrap, 0x0A01_0108),
       group("lxzk0[1-3]", .master, 0x0A01_0131),
@@ -154,7 +149,7 @@ extension ClusterFile {
     }
   }
 
-  /// Returns the file with every local path made absolute, relative to `directory`.
+  /// Returns the file with every local path resolved against `directory`.
   func resolvingPaths(from directory: String, locate: (String) -> String) -> ClusterFile {
     func absolute(_ location: String) -> String {
       guard !location.contains("://") else { return location }
@@ -182,9 +177,8 @@ extension ClusterFile {
     return file
   }
 
-  /// Returns a copy of the cluster file with the defaults that depend on other settings, such as
-  /// the Docker version for EL8. `given` reports whether the operator set a key path, such as
-  /// `packages.docker.version`.
+  /// Returns the file with the defaults that depend on other settings. `given` reports whether the
+  /// operator set a key path, such as `packages.docker.version`.
   func deriving(given: (String) -> Bool) -> ClusterFile {
     var file = self
     // 19.03.15 is the last release of the newest Docker series that DC/OS supports. Docker's
@@ -197,8 +191,7 @@ extension ClusterFile {
     return file
   }
 
-  /// Returns the file with every derived value set explicitly, such as the gateway and each role's
-  /// size.
+  /// The file with every derived value set explicitly.
   var filledIn: ClusterFile {
     var file = self
     file.network.gateway = network.effectiveGateway

@@ -2,24 +2,17 @@ import ForgeModel
 import ForgeRedaction
 import ForgeSupport
 
-/// Decodes a YAML tree according to a table of keys, and collects all errors and warnings instead
-/// of stopping at the first.
+/// A decoder of a YAML tree by a table of keys, which collects all errors and warnings.
 struct ClusterFileDecoder {
-  /// At most this many findings are kept, followed by one that says that more were omitted.
   static let maximumFindings = 200
 
   private var references: EnvironmentReferences
-  /// These are the errors and warnings about the cluster file, in the order in which they were
-  /// found.
   private(set) var findings: [Finding] = []
-  /// Maps the path of each key in the file, such as `network.cidr` or `nodes[2].address`, to the
-  /// position of its value.
+  /// The position of each value by its key path, such as `network.cidr` or `nodes[2].address`.
   private(set) var places: [String: SourcePosition] = [:]
-  /// The values of these keys started with `~/` before they were expanded.
+  /// The key paths whose values started with `~/` before expansion.
   private(set) var homePaths: Set<String> = []
-  /// The values at these key paths of the cluster file, such as `network.cidr`, are invalid.
   private var invalidPaths: Set<String> = []
-  /// Each of these paths is an ancestor of a path with an invalid value.
   private var ancestorsOfInvalidPaths: Set<String> = []
 
   init(environment: [String: String]) {
@@ -36,11 +29,9 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// This is true once no more findings are kept, so that the work of composing their hints can be
-  /// skipped.
+  /// Whether no more findings are kept, so that composing their hints can be skipped.
   private var isFull: Bool { findings.count >= Self.maximumFindings }
 
-  /// Reports an error, and marks the value at `path` as invalid.
   private mutating func refuse(
     _ path: String, _ id: String, _ message: String, hint: String = "", at position: SourcePosition
   ) {
@@ -53,15 +44,14 @@ struct ClusterFileDecoder {
     ancestorsOfInvalidPaths.formUnion(Self.ancestors(of: path))
   }
 
-  /// Returns true if no error was found at a key path of the cluster file, such as `network.cidr`,
-  /// or in any key above or below it. Validation rules should check only such values.
+  /// Returns whether no error was found at, above or below the key path. Rules should check only
+  /// such values.
   func isValid(_ path: String) -> Bool {
     !invalidPaths.contains(path) && !ancestorsOfInvalidPaths.contains(path)
       && invalidPaths.isDisjoint(with: Self.ancestors(of: path))
   }
 
-  /// Returns the ancestors of a path. For `nodes[2].address`, they are the root, `nodes` and
-  /// `nodes[2]`.
+  /// Returns a path's ancestors: the root, `nodes` and `nodes[2]` for `nodes[2].address`.
   private static func ancestors(of path: String) -> [String] {
     guard !path.isEmpty else { return [] }
     return [""]
@@ -70,7 +60,7 @@ struct ClusterFileDecoder {
 
   // MARK: mappings
 
-  /// Decodes a YAML mapping into `root`. An empty value counts as a mapping without keys.
+  /// Decodes a mapping into `root`. An empty value counts as a mapping without keys.
   mutating func section<Root>(
     _ node: YAMLNode, _ keys: [Key<Root>], at path: String, into root: inout Root
   ) {
@@ -101,8 +91,8 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Returns a mapping's values by key, and reports unknown and duplicate keys. The `guessed`
-  /// result contains the known keys of which an unknown key is probably a misspelling.
+  /// Returns a mapping's values by key, and the known keys that are probably misspelled in it.
+  /// Reports unknown and duplicate keys.
   private mutating func index(_ pairs: [YAMLPair], known: [String], at path: String) -> (
     values: [String: YAMLNode], guessed: Set<String>
   ) {
@@ -166,9 +156,8 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Returns the known key that the unknown key `name` probably means. For a list, a matching
-  /// suffix wins, so `disks: [...]` suggests `data_disks` although `disk` is spelled more
-  /// similarly.
+  /// Returns the known key that `name` probably means. For a list, a matching suffix wins, so
+  /// `disks: [...]` suggests `data_disks` rather than `disk`.
   private func guess(_ name: String, _ value: YAMLNode, among known: [String]) -> String? {
     if case .sequence = value.content, let key = known.first(where: { $0.hasSuffix("_\(name)") }) {
       return key
@@ -195,7 +184,6 @@ struct ClusterFileDecoder {
 
   // MARK: sequences
 
-  /// Decodes a sequence of mappings. Returns nil if the value is not a sequence.
   mutating func sections<Part>(
     _ node: YAMLNode, of blank: Part, _ keys: [Key<Part>], at path: String
   ) -> [Part]? {
@@ -209,8 +197,8 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Decodes a sequence of scalars, or also a single scalar if `orOne` is true. Returns nil if the
-  /// value as a whole is invalid.
+  /// Decodes a sequence of scalars or, with `orOne`, a single one. Nil means it is invalid as a
+  /// whole.
   mutating func list<Value>(
     _ node: YAMLNode, of type: ScalarType<Value>, orOne: Bool, at path: String
   ) -> [Value]? {
@@ -241,7 +229,7 @@ struct ClusterFileDecoder {
 
   // MARK: scalars
 
-  /// Decodes a scalar. If the value is invalid, reports a finding and returns nil.
+  /// Decodes a scalar, or reports a finding and returns nil.
   mutating func scalar<Value>(
     _ node: YAMLNode, as type: ScalarType<Value>, at path: String
   ) -> Value? {
@@ -326,13 +314,12 @@ struct ClusterFileDecoder {
 }
 
 extension YAMLNode {
-  /// This is true if the node is YAML's null, which is an empty value or an unquoted `~` or `null`.
   var isNull: Bool {
     guard case .scalar(let text, .plain) = content else { return false }
     return ["", "~", "null", "Null", "NULL"].contains(text)
   }
 
-  /// This names the kind of YAML node, for use in error messages.
+  /// The kind of node, for error messages.
   var kindName: String {
     switch content {
     case .scalar where isNull: "empty"

@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeSupport
 
 extension ClusterFile {
-  /// Defines all keys of the cluster file, in the order in which they are printed.
+  /// All keys of the cluster file, in the order in which they are printed.
   static let keys: [Key<ClusterFile>] = [
     .value(
       "version", \.version, .integer(1...999), "Version of the cluster file format", required: true,
@@ -47,11 +47,10 @@ extension ClusterFile {
     .sections("nodes", \.nodes, of: Nodes(), nodeKeys, "The cluster's nodes"),
   ]
 
-  /// Describes every key of the cluster file with its default value.
+  /// Every key with its default value.
   static let description = keys.map { $0.describe(ClusterFile()) }
 
-  /// Returns the sections under `path` that accept a key called `name`, such as `hypervisor` and
-  /// `nodes[]`.
+  /// Returns the sections under `path`, such as `nodes[]`, that accept a key called `name`.
   static func sections(with name: String, below path: String) -> [String] {
     func search(_ keys: [KeyDescription], prefix: String) -> [String] {
       keys.flatMap { key in

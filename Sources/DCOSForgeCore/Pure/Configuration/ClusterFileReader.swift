@@ -1,36 +1,31 @@
 package import ForgeModel
 package import ForgeSupport
 
-/// Parses and validates the cluster file. The reader accepts any bytes, and returns all their
-/// problems at once as findings sorted by position. It accesses neither the file system nor the
-/// process environment, because both are passed in as values.
+/// A parser and validator of the cluster file that accepts any bytes and reports all problems. It
+/// accesses neither the file system nor the process environment.
 package struct ClusterFileReader: Sendable {
   package struct Reading: Sendable {
-    /// This is the cluster that the file describes, or nil if the file has errors.
+    /// The cluster, or nil if the file has errors.
     package var cluster: ClusterSpec?
-    /// These are the cluster file's errors and warnings, sorted by their position in the file.
+    /// The errors and warnings, sorted by position.
     package var findings: [Finding]
-    /// These are the file's settings with defaults filled in, as `config show` prints them. The
-    /// value is nil if the file has errors.
+    /// The settings with defaults, as `config show` prints them, or nil if the file has errors.
     package var settings: JSONValue?
-    /// This is the position of `dcos.version` in the file. It is nil if the file omits that key or
-    /// has errors.
+    /// The position of `dcos.version`, or nil if the file omits it or has errors.
     package var dcosVersionPosition: SourcePosition?
   }
 
-  /// This minimal file describes the built-in cluster, and is used when there is no cluster file.
+  /// The file that describes the built-in cluster, for when there is no cluster file.
   package static let emptyFile = Array("version: \(ClusterFile.supportedVersion)\n".utf8)
-  /// Commands look for a file with this name unless another file is given.
   package static let defaultName = ClusterFile.defaultName
 
-  /// These variables are substituted for `${env:NAME}` references.
+  /// The variables for `${env:NAME}` references.
   private let environment: [String: String]
 
   package init(environment: [String: String]) { self.environment = environment }
 
-  /// Parses and validates the bytes of a cluster file. `file` is the name to show in findings.
-  /// Relative paths are resolved against the absolute path `baseDirectory`, and `locate` normalizes
-  /// each local path.
+  /// Parses and validates a cluster file, which findings call `file`. Relative paths are resolved
+  /// against the absolute `baseDirectory`, and `locate` normalizes each local path.
   package func read(
     _ bytes: [UInt8], file: String, baseDirectory: String,
     locate: (String) -> String = { $0.normalizedPath }
@@ -76,8 +71,7 @@ package struct ClusterFileReader: Sendable {
     return reading
   }
 
-  /// Returns the result of reading the cluster file, with its errors and warnings sorted by
-  /// position and annotated with their source lines.
+  /// Returns the reading, with its findings sorted and annotated with their source lines.
   private func finish(
     _ result: (cluster: ClusterSpec, settings: JSONValue)?, _ findings: [Finding],
     _ bytes: [UInt8], _ file: String
@@ -107,7 +101,7 @@ package struct ClusterFileReader: Sendable {
 }
 
 extension YAMLNode {
-  /// This is true if the node is a mapping without a tag, as the root of a cluster file must be.
+  /// Whether the node can be the root of a cluster file.
   fileprivate var isUsable: Bool {
     if case .mapping = content { tag == nil } else { false }
   }

@@ -1,7 +1,7 @@
 package import ForgeSupport
 
-/// Provides the JSON Schema (draft 2020-12) of the cluster file, for editors and other tools. The
-/// schema covers only constraints on individual keys. `dcosforge validate` checks the rest.
+/// The JSON Schema (draft 2020-12) of the cluster file, for editors and other tools. It covers only
+/// individual keys, and `validate` checks the rest.
 package enum ClusterFileSchema {
   package static var value: JSONValue {
     let file = JSONValue.section(ClusterFile.description)

@@ -1,15 +1,13 @@
 package import ForgeSupport
 import FoundationEssentials
 
-/// Renders a cluster file as YAML text, both for the template that `init` writes and for the output
-/// of `config show`.
+/// A cluster file as YAML text, for `init` and `config show`.
 package enum ClusterFileText {
-  /// The template's lines are laid out for this width, in characters.
+  /// The width of the template's lines, in characters.
   static let width = 100
 
-  /// Returns a template of the cluster file that shows every key with a comment. A line that starts
-  /// with `#` directly followed by a key or by two spaces is a commented-out setting. It shows the
-  /// key's default, or an example if there is no default, and removing the `#` enables it.
+  /// Returns a template that shows every key with a comment. A line that starts with `#` directly
+  /// followed by a key or by two spaces is a commented-out setting, with its default or an example.
   static func commented(_ keys: [KeyDescription]) -> String {
     let head = """
       # A DC/OS cluster on libvirt. Every key except version is optional.
@@ -28,7 +26,6 @@ package enum ClusterFileText {
       + lines.joined(separator: "\n") + "\n"
   }
 
-  /// Returns the lines for a key and all keys nested under it.
   private static func entry(_ key: KeyDescription, indent: String) -> [String] {
     let marker = key.isMinor ? "#" : ""
     if key.isList {
@@ -70,7 +67,6 @@ package enum ClusterFileText {
     }
   }
 
-  /// Formats a value on one line, in YAML's flow style.
   static func flow(_ value: JSONValue) -> String {
     switch value {
     case .string(let text): scalar(text)
@@ -84,8 +80,7 @@ package enum ClusterFileText {
     }
   }
 
-  /// Formats a string as a plain YAML scalar if every YAML parser would read it as a string, and in
-  /// double quotes otherwise.
+  /// Formats a string plainly if every YAML parser would read it as a string, and else in quotes.
   private static func scalar(_ text: String) -> String {
     let escaped = text.replacing("${", with: "$${")
     let words = ["true", "false", "null", "yes", "no", "on", "off", "y", "n"]
@@ -101,8 +96,7 @@ package enum ClusterFileText {
     (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
   }
 
-  /// Quotes a string with the JSON encoder, because every JSON string is a valid double-quoted YAML
-  /// scalar.
+  /// Quotes a string as JSON, which is always a valid double-quoted YAML scalar.
   private static func quoted(_ text: String) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .withoutEscapingSlashes

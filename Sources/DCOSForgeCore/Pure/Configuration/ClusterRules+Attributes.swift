@@ -1,5 +1,5 @@
-/// These rules warn about attributes that Mesos accepts, but that Marathon's placement constraints
-/// would not match as they are written. They follow Constraints.scala in Marathon.
+/// The warnings about attributes that Mesos accepts, but that Marathon's placement constraints
+/// would not match as written (Constraints.scala).
 extension ClusterRules {
   mutating func checkAttributes(_ attributes: [String], at path: String) {
     guard decoder.isValid(path) else { return }

@@ -5,8 +5,7 @@ extension ClusterFile {
 }
 
 extension ClusterFile.Existing {
-  /// Returns the operator-provided machine at `address` that this node runs on, or nil if dcosforge
-  /// creates a VM for the node.
+  /// Returns the existing machine at `address`, or nil if dcosforge creates a VM for the node.
   func machine(at address: IPv4Address, in file: ClusterFile) -> ExistingMachine? {
     guard !file.isImported else {
       return ExistingMachine(
@@ -18,7 +17,7 @@ extension ClusterFile.Existing {
   }
 }
 
-/// These rules validate imported clusters, and machines that dcosforge does not create.
+/// The rules for imported clusters and existing machines.
 extension ClusterRules {
   mutating func checkExisting(_ set: ClusterFile.Nodes, count: Int, at path: String) {
     guard decoder.isValid("imported.cluster_id") else { return }
@@ -67,7 +66,7 @@ extension ClusterRules {
     }
   }
 
-  /// These keys of a node apply only to a VM.
+  /// The keys of a node that apply only to a VM.
   private static let machineKeys = ["hypervisor", "mac", "memory", "vcpus", "disk", "data_disks"]
 
   private mutating func refuse(_ keys: [String], at path: String, _ condition: String) {

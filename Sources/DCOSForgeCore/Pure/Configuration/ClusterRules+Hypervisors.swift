@@ -1,6 +1,5 @@
 import ForgeModel
 
-/// These rules validate the hypervisors and the nodes that are pinned to them.
 extension ClusterRules {
   mutating func checkHypervisor(_ hypervisor: HypervisorSpec, at path: String) {
     let uri = hypervisor.uri
@@ -40,8 +39,7 @@ extension ClusterRules {
     }
   }
 
-  /// Returns the reason why libvirt would reject the URI when connecting, or nil if the URI is
-  /// valid (libvirt.org/uri.html, drvqemu.html).
+  /// Returns why libvirt would reject the URI when connecting (libvirt.org/uri.html, drvqemu.html).
   private static func fault(inQEMUURI uri: String) -> (summary: String, hint: String)? {
     let transport = uri.prefix { $0 != ":" }.dropFirst("qemu+".count)
     guard ["", "unix", "ssh", "tls", "tcp", "ext"].contains(transport) else {
@@ -63,7 +61,6 @@ extension ClusterRules {
     return ("the URI must end with /system or /session", "for example qemu:///system")
   }
 
-  /// Validates the `hypervisors` list as a whole, including duplicates and the network mode.
   mutating func checkHypervisors() {
     let all = file.hypervisors
     guard !all.isEmpty, decoder.isValid("hypervisors") else { return }
@@ -101,8 +98,8 @@ extension ClusterRules {
     }
   }
 
-  /// Validates `dcos.region`. It requires masters that dcosforge creates, because the region is
-  /// recorded on their VMs so that a change can be detected.
+  /// Validates `dcos.region`, which requires masters that dcosforge creates, because their VMs
+  /// record the region so that a change can be detected.
   mutating func checkRegion() {
     guard file.dcos.region != nil else { return }
     guard !file.nodes.contains(where: { $0.role == .master && $0.existing.hostKey != nil }) else {
@@ -115,7 +112,6 @@ extension ClusterRules {
       hint: "the agent attribute host can also spread tasks", at: place("dcos.region"))
   }
 
-  /// Verifies that the hypervisor to which a node set is pinned is listed in the cluster file.
   mutating func checkHypervisor(of set: ClusterFile.Nodes, at path: String) {
     let names = file.hypervisors.map(\.name)
     guard let wanted = set.hypervisor, !names.contains(wanted), decoder.isValid("hypervisors")

@@ -1,17 +1,14 @@
 import ForgeModel
 
-/// These rules check the settings that cloud-init applies to a VM: SSH keys, account, hostname and
-/// resolvers.
+/// The rules for the settings that cloud-init applies to a VM.
 extension ClusterRules {
-  /// An `ssh.authorized_keys` list of more than this many bytes causes a warning. `json_lines` in
-  /// settings.sh reads back at most 300 kB from a node, which must also cover keys that were added
-  /// by hand.
+  /// The size of `ssh.authorized_keys` above which to warn. `json_lines` in settings.sh reads back
+  /// at most 300 kB from a node, which must also cover keys that were added by hand.
   private static let maximumKeyListBytes = 250_000
-  /// A hostname may have at most this many bytes, which is Linux's `HOST_NAME_MAX`.
+  /// Linux's `HOST_NAME_MAX`, in bytes.
   private static let hostnameLimit = 64
-  /// cloud-init cannot create a login with any of these names. It treats `default` as the image's
-  /// own account. The other names are EL7 accounts without a shell, or EL7 groups, whose names
-  /// useradd refuses.
+  /// The logins that cloud-init cannot create. It treats `default` as the image's own account. The
+  /// others are EL7 accounts without a shell, or EL7 groups, whose names useradd refuses.
   private static let reservedUsers: Set<String> = [
     "default", "adm", "bin", "daemon", "ftp", "games", "halt", "lp", "mail", "nobody", "operator",
     "shutdown", "sshd", "sync", "audio", "disk", "man", "sys", "tty", "users", "video", "wheel",
@@ -54,8 +51,8 @@ extension ClusterRules {
       hint: "list fewer keys, or one CA's key with the option cert-authority", at: place(path))
   }
 
-  /// Reports problems in `network.resolvers` as warnings only, because DC/OS does not use that list
-  /// if its config.yaml sets its own resolvers.
+  /// Warns about `network.resolvers`. These are not errors, because DC/OS ignores that list if its
+  /// config.yaml sets resolvers.
   private mutating func checkResolvers(_ nodes: [NodeSpec]) {
     let path = "network.resolvers"
     guard decoder.isValid(path) else { return }

@@ -1,10 +1,9 @@
 import ForgeDCOS
 import ForgeModel
 
-/// These rules check the OS image, the DC/OS installer and the packages.
+/// The rules for the OS image, the DC/OS installer and the packages.
 extension ClusterRules {
-  /// Warns about a malformed Docker version, or one that the DC/OS installer's preflight check
-  /// would reject only minutes into a run.
+  /// Warns about a malformed Docker version, or one that preflight would reject minutes into a run.
   mutating func checkDocker() {
     let written = file.packages.dockerVersion
     guard decoder.isValid("packages.docker.version") else { return }
@@ -31,9 +30,8 @@ extension ClusterRules {
       at: place("packages.docker.version"))
   }
 
-  /// Warns if the configured Docker version cannot pull the default nginx image, which is in OCI
-  /// format. Docker reads OCI images after 17.09, except in 19.03.0 to 19.03.4 (moby/moby issue
-  /// 39727).
+  /// Warns if Docker cannot pull the default nginx image, which is in OCI format. Docker reads OCI
+  /// images after 17.09, except in 19.03.0 to 19.03.4 (moby/moby issue 39727).
   mutating func checkNginxImage() {
     let nginx = file.dcos.nginx
     let written = file.packages.dockerVersion

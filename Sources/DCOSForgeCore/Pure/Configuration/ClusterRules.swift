@@ -1,34 +1,29 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Validates the rules that involve several keys of a cluster file, and converts a valid file into
-/// a `ClusterSpec`.
+/// The rules that involve several keys of a cluster file, and its conversion to a `ClusterSpec`.
 struct ClusterRules {
   static let maximumNodes = NodeSet.maximumCount
 
-  /// DC/OS accepts only these numbers of masters.
+  /// The numbers of masters that DC/OS accepts.
   static let masterCounts = [1, 3, 5, 7, 9]
 
-  /// At most this many warnings with the same ID are reported for list items, so that a long list
-  /// does not trigger the error `too-many-findings`.
+  /// The most warnings per ID for list items, so that a long list does not cause
+  /// `too-many-findings`.
   static let maximumItemWarnings = 20
 
   let file: ClusterFile
-  /// The decoder collects the cluster file's errors and warnings, and knows the source position of
-  /// each key.
   var decoder: ClusterFileDecoder
-  /// Errors and warnings that belong to no key are reported at this position, the start of the
-  /// cluster file.
+  /// The start of the file, for findings that belong to no key.
   let start: SourcePosition
 
-  /// Pairs a node with the key path of the `nodes` item that defines it, such as `nodes[2]`.
+  /// A node and the key path of the item that defines it, such as `nodes[2]`.
   private struct Entry {
     var node: NodeSpec
     var path: String
   }
 
-  /// Runs every check and returns the expanded list of nodes. The list is valid only if no error
-  /// was reported.
+  /// Runs every check and returns the expanded nodes, which are valid only if there was no error.
   mutating func check() -> [NodeSpec] {
     checkVersion()
     checkRelease()
@@ -60,8 +55,6 @@ struct ClusterRules {
 
   // MARK: reporting
 
-  /// Returns the position of the first of the key paths that appears in the file, or the start of
-  /// the file if none does.
   func place(_ paths: String...) -> SourcePosition {
     for path in paths {
       if let place = decoder.places[path] { return place }
@@ -358,8 +351,7 @@ struct ClusterRules {
 
   // MARK: result
 
-  /// Builds the cluster specification from a cluster file and its expanded nodes. The file must
-  /// have no errors, and its local paths must already be absolute.
+  /// Returns the cluster of a file that has no errors and whose local paths are absolute.
   static func cluster(of resolved: ClusterFile, nodes: [NodeSpec]) -> ClusterSpec {
     let network = resolved.network
     let source = resolved.dcos

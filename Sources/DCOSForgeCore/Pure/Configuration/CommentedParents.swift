@@ -1,11 +1,10 @@
 import ForgeModel
 
-/// Finds settings that were uncommented while their parent section is still commented out. YAML
-/// assigns such a line to the preceding section, where it is either an error or, like `port`, a
-/// valid key with a different meaning.
+/// The search for settings that were uncommented while their section is still commented out. YAML
+/// assigns such a line to the preceding section, where it is an error or, like `port`, means
+/// something else.
 enum CommentedParents {
-  /// Represents a line that contains a key or a list item. The file that `init` writes comments out
-  /// such a line with `#` in the first column.
+  /// A line with a key or a list item, which `init` comments out with `#` in the first column.
   private struct Line {
     var number: Int
     var indent: Int
@@ -23,8 +22,7 @@ enum CommentedParents {
     }
   }
 
-  /// Adds a `commented-parent` finding for each setting whose section is commented out, and removes
-  /// the other errors on that setting's line.
+  /// Adds a `commented-parent` finding for each such setting, in place of other errors on its line.
   static func explaining(_ findings: [Finding], in source: SourceText, file: String) -> [Finding] {
     var findings = findings
     var open: [Line] = []

@@ -1,44 +1,38 @@
 import ForgeSupport
 
-/// Defines how one key of the cluster file is decoded and documented. The table
-/// ``ClusterFile/keys`` is the only definition of the file's structure. Decoding, suggestions for
-/// misspelled keys, `config show`, the file that `init` writes, the JSON Schema and the reference
-/// page are all derived from it.
+/// The decoding and documentation of one key of the cluster file. ``ClusterFile/keys`` is the only
+/// definition of the file's structure. Decoding, spelling suggestions, `config show`, `init`, the
+/// JSON Schema and the reference page all derive from it.
 struct Key<Root>: Sendable {
   let name: String
-  /// A mapping that lacks a required key is rejected.
   let isRequired: Bool
-  /// Decodes the YAML node at the given key path, and stores the value in the root.
+  /// A function that decodes the node at a key path into the root.
   let decode: @Sendable (YAMLNode, String, inout ClusterFileDecoder, inout Root) -> Void
-  /// Returns the description of this cluster file key, including the value that the key has in the
-  /// given decoded settings.
+  /// A function that describes the key with its value in the given root.
   let describe: @Sendable (Root) -> KeyDescription
 }
 
-/// Describes a key of the cluster file for `config show`, the file that `init` writes, the JSON
-/// Schema and the reference page.
+/// A key of the cluster file, for `config show`, `init`, the JSON Schema and the reference page.
 package struct KeyDescription: Sendable {
   var name: String
-  /// The summary states the key's purpose in one sentence, without a final period.
+  /// The key's purpose in one sentence, without a final period.
   var summary: String
-  /// This text names the accepted values, such as "true or false".
+  /// The accepted values, such as "true or false".
   var kind: String
   var schema: JSONValue
-  /// A mapping that lacks a required key is rejected.
   var isRequired = false
-  /// If this is true, the file that `init` writes shows the key only as a comment.
+  /// Whether `init` writes the key only as a comment.
   var isMinor = false
   var value: JSONValue?
-  /// The example is shown for a key that has no default value.
+  /// The value to show for a key without a default.
   var example: JSONValue?
-  /// The children are the keys of a section, or of each item in a list of sections.
+  /// The keys of a section, or of each item in a list of sections.
   var children: [KeyDescription] = []
-  /// This is true only for a list of sections, not for a list of scalars.
+  /// Whether the value is a list of sections. A list of scalars does not count.
   var isList = false
 }
 
 extension Key {
-  /// A target is the key path of the property that stores a decoded value.
   typealias Target<Value> = any WritableKeyPath<Root, Value> & Sendable
 
   /// Creates a scalar key whose default is the initial value of the target property.
@@ -63,7 +57,6 @@ extension Key {
     .value(name, target, type, summary, required: true, example: example)
   }
 
-  /// Creates a scalar key that has no default value.
   static func optional<Value>(
     _ name: String, _ target: Target<Value?>, _ type: ScalarType<Value>, _ summary: String,
     required isRequired: Bool = false, example: JSONValue
@@ -78,8 +71,7 @@ extension Key {
     }
   }
 
-  /// Creates a key whose value is a list of scalars. If `orOne` is true, a single scalar is
-  /// accepted as a list of one item.
+  /// Creates a key for a list of scalars. With `orOne`, a single scalar counts as a list of one.
   static func list<Value>(
     _ name: String, _ target: Target<[Value]>, _ type: ScalarType<Value>, _ summary: String,
     orOne: Bool = false, minor isMinor: Bool = true, required isRequired: Bool = false,
@@ -101,7 +93,6 @@ extension Key {
     }
   }
 
-  /// Creates a key whose value is a mapping with its own keys.
   static func section<Part>(
     _ name: String, _ target: Target<Part>, _ keys: [Key<Part>], _ summary: String
   ) -> Key {
@@ -115,8 +106,7 @@ extension Key {
     }
   }
 
-  /// Creates a key whose value is a list of mappings. Each mapping is decoded into a copy of
-  /// `blank`.
+  /// Creates a key for a list of mappings, each of which is decoded into a copy of `blank`.
   static func sections<Part: Sendable>(
     _ name: String, _ target: Target<[Part]>, of blank: Part, _ keys: [Key<Part>],
     _ summary: String, minor isMinor: Bool = false,
@@ -141,14 +131,14 @@ extension Key {
 }
 
 extension ScalarType {
-  /// This JSON Schema accepts either a value of the type or a reference to an environment variable.
+  /// The JSON Schema for a value of the type or a reference to an environment variable.
   var fileSchema: JSONValue {
     .object(["anyOf": .array([schema, .object(["$ref": "#/$defs/reference"])])])
   }
 }
 
 extension JSONValue {
-  /// Returns an object with the values of the keys, omitting keys that are not set.
+  /// Returns an object with the values of the keys that are set.
   static func values(of keys: [KeyDescription]) -> JSONValue {
     .object(
       keys.compactMap { key in

@@ -1,20 +1,17 @@
 import ForgeModel
 import ForgeSupport
 
-/// Expands references to environment variables in the values of one cluster file.
+/// The expansion of references to environment variables in one cluster file.
 struct EnvironmentReferences {
-  /// The expanded references of one file may total at most this many bytes, which is also the
-  /// maximum file size.
+  /// The most bytes to which one file's references may expand, which is also the maximum file size.
   private static let referenceLimit = YAMLReader.Limits().bytes
 
   let environment: [String: String]
-  /// This is the total size of all values substituted so far.
   private var expandedBytes = 0
 
   init(environment: [String: String]) { self.environment = environment }
 
-  /// Expands `${env:NAME}` and `${env:NAME:-default}` in the text. The sequence `$${` produces a
-  /// literal `${`.
+  /// Expands `${env:NAME}` and `${env:NAME:-default}`. `$${` produces a literal `${`.
   mutating func replace(
     in text: String, of node: YAMLNode
   ) throws(Finding) -> String {

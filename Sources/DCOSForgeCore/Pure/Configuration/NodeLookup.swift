@@ -1,8 +1,7 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Resolves command-line arguments to nodes. It accepts the names and addresses that dcosforge,
-/// libvirt or DC/OS print for a node, singly or in lists.
+/// A lookup of nodes by the names and addresses that dcosforge, libvirt or DC/OS print.
 package struct NodeLookup: Sendable {
   private let spec: ClusterSpec
   private let isErasing: Bool
@@ -18,8 +17,7 @@ package struct NodeLookup: Sendable {
     }
   }
 
-  /// Registers a node, or adds aliases to a registered one. The node need not be in the cluster
-  /// file.
+  /// Registers a node, which need not be in the cluster file, or adds aliases to one.
   package mutating func add(_ name: NodeName, aliases more: [String?]) {
     names.insert(name)
     for case let alias? in ["\(name).\(spec.domain)", "\(spec.name)-\(name)"] + more {
@@ -27,9 +25,7 @@ package struct NodeLookup: Sendable {
     }
   }
 
-  /// Returns the nodes that the arguments name, and the words that match no node. Throws an error
-  /// of category `configuration` for an invalid node set, or for an alias that matches several
-  /// nodes.
+  /// Returns the nodes that the arguments name, and the words that match no node.
   package func find(_ texts: [String]) throws(ForgeError) -> (
     names: Set<NodeName>, unknown: [String]
   ) {
@@ -67,8 +63,8 @@ package struct NodeLookup: Sendable {
     return (found, unknown)
   }
 
-  /// Returns the nodes that the arguments name, in the order of the cluster file. Throws if a word
-  /// matches no node, and includes `observed` in that error as the reason.
+  /// Returns the named nodes in file order. The error for an unknown one gives `observed` as the
+  /// reason.
   package func nodes(_ texts: [String], observed: String = "") throws(ForgeError) -> [NodeSpec] {
     let (found, unknown) = try find(texts)
     guard let word = unknown.first else { return spec.nodes.filter { found.contains($0.name) } }
@@ -108,8 +104,8 @@ package struct NodeLookup: Sendable {
     return words
   }
 
-  /// Extracts the host from `(HOST)`, `HOST.`, `HOST:PORT`, a URL, or a process ID of Mesos or
-  /// dcos-net. `USER@HOST` and subnets are returned unchanged, because they mean more than a host.
+  /// Extracts the host from `(HOST)`, `HOST.`, `HOST:PORT`, a URL, or a Mesos or dcos-net process
+  /// ID. `USER@HOST` and subnets are unchanged, because they mean more than a host.
   private static func host(in word: String) -> String {
     var host = word[...]
     if host.hasPrefix("("), host.hasSuffix(")") { host = host.dropFirst().dropLast() }

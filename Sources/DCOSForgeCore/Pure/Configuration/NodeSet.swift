@@ -1,23 +1,18 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Represents node names in the compact notation of cluster tools, such as `lxzk0[1-3]`, `n[08-11]`
-/// or `a,b[1,3]`. Commas separate items. An item may contain several brackets, which are expanded
-/// from left to right. A range must be ascending, and leading zeros in its first number set the
-/// width of all its numbers.
+/// Node names in the notation of cluster tools, such as `lxzk0[1-3]`, `n[08-11]` or `a,b[1,3]`.
+/// Several brackets in one item expand from left to right. A range must ascend, and leading zeros
+/// in its first number set the width of all its numbers.
 package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
-  /// A set may expand to at most this many names.
   package static let maximumCount = 8192
-  /// The text of a set may be at most this many bytes long.
+  /// The limit for the text of a set, in bytes.
   static let maximumLength = 4096
 
-  /// Explains why a text is not a valid node set.
   package struct Fault: Error, Hashable, Sendable {
     package var reason: String
   }
 
-  /// One part of a name pattern such as `n[08-11]`: either literal text or the numbers in a
-  /// bracket.
   private enum Piece: Hashable {
     case text(Substring)
     case numbers([Numbers])
@@ -36,8 +31,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
       }
     }
 
-    /// Returns the longest string that the piece expands to. Validating this one is enough, because
-    /// all expansions use the same kinds of characters.
+    /// The longest expansion. Validating it suffices, because all use the same kinds of characters.
     var longest: String {
       switch self {
       case .text(let text): String(text)
@@ -47,7 +41,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Represents a number or a range whose values are zero-padded to `width` digits.
+  /// A number or a range whose values are zero-padded to `width` digits.
   private struct Numbers: Hashable {
     var range: ClosedRange<Int>
     var width: Int
@@ -60,13 +54,12 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// This is the node set as it was written, such as `n[08-11]`.
+  /// The set as it was written.
   package let description: String
-  /// This is the number of names after expansion.
   package let count: Int
   private let items: [[Piece]]
 
-  /// The names are in the order in which they were written, and duplicates are kept.
+  /// The names in the order written, including duplicates.
   package var names: [NodeName] { texts.compactMap { NodeName($0) } }
 
   var texts: [String] {
@@ -78,8 +71,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Parses a set without expanding it, so the cost depends on the length of the text and not on
-  /// the number of names.
+  /// Parses a set without expanding it, so the cost does not depend on the number of names.
   package init(_ text: some StringProtocol, onlyNames: Bool = true) throws(Fault) {
     guard text.utf8.count <= Self.maximumLength else {
       throw Fault(reason: "longer than \(Self.maximumLength) bytes")

@@ -1,22 +1,19 @@
-/// Describes a problem in a list of DNS servers, either in the cluster file or in DC/OS's
-/// config.yaml.
+/// A problem in a list of DNS servers, in the cluster file or in DC/OS's config.yaml.
 package struct ResolverProblem: Sendable {
   package var id: String
-  /// This is the index of the offending server, or nil if the problem concerns the whole list.
+  /// The index of the offending server, or nil if the problem concerns the whole list.
   package var index: Int?
   package var message: String
   package var fix = "use a DNS server outside the cluster"
-  /// This is true if the problem prevents DC/OS's DNS from working at all.
+  /// Whether DC/OS's DNS cannot work at all.
   package var isFatal = false
 
-  /// dcos-net listens on port 53 of these addresses. Other local addresses are omitted because a
-  /// DNS cache may legitimately listen there.
+  /// The addresses where dcos-net listens on port 53. A DNS cache may listen on other local ones.
   private static let dcosNetAddresses = [
     "198.51.100.1", "198.51.100.2", "198.51.100.3", "127.0.0.1", "0.0.0.0",
   ]
 
-  /// Returns all problems in a list of DNS servers. Each item is an address with an optional port,
-  /// and `nodes` contains the addresses of the cluster's nodes.
+  /// Returns the problems in a list of addresses with optional ports, given the nodes' addresses.
   package static func all(in items: [String], nodes: [String]) -> [ResolverProblem] {
     var faults: [ResolverProblem] = []
     if items.count > 3 {

@@ -3,35 +3,30 @@ import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// Defines how one type of scalar value in the cluster file is parsed, written and described.
+/// The way in which one type of scalar in the cluster file is parsed, written and described.
 struct ScalarType<Value: Sendable>: Sendable {
-  /// This names the value's type and follows "must be" in error messages, as in `an IPv4 address
-  /// such as 10.1.1.8`.
+  /// The words after "must be" in error messages, as in `an IPv4 address such as 10.1.1.8`.
   let name: String
   let schema: JSONValue
-  /// Parses a value from text in which environment variables are already expanded. If it throws,
-  /// the error's reason is added to the message that the operator sees.
+  /// The parser of text whose environment variables are already expanded.
   let read: @Sendable (String) throws(ScalarError) -> Value
   let write: @Sendable (Value) -> JSONValue
-  /// If this is true, a leading `~/` is expanded to the home directory.
+  /// Whether a leading `~/` is expanded to the home directory.
   var isPath = false
 
-  /// This is true for numbers and Booleans, which must not be quoted in YAML.
+  /// Whether the value is a number or a Boolean, which must not be quoted in YAML.
   var mustBeUnquoted: Bool {
     schema.members.contains { $0.name == "type" && $0.value != .string("string") }
   }
 }
 
-/// Reports that a text is not a valid value of a scalar type.
 struct ScalarError: Error {
-  /// This explains why the text is invalid, or is empty if naming the expected type is explanation
-  /// enough.
+  /// The explanation for the operator, which is empty if naming the expected type is enough.
   var reason = ""
 }
 
 extension ScalarType {
-  /// Creates a type of cluster file value that is a string in the JSON Schema. `read` returns nil
-  /// for invalid text.
+  /// Creates a type that is a string in the JSON Schema. `read` returns nil for invalid text.
   init(
     _ name: String, pattern: String, write: @escaping @Sendable (Value) -> String,
     read: @escaping @Sendable (String) -> Value?
@@ -45,8 +40,7 @@ extension ScalarType {
     }
   }
 
-  /// Returns a copy of the type whose parse errors carry the reason that the closure derives from
-  /// the invalid text.
+  /// Returns the type with parse errors that carry a reason derived from the invalid text.
   func explained(by reason: @escaping @Sendable (String) -> String) -> ScalarType {
     ScalarType(
       name: name, schema: schema,
@@ -56,7 +50,6 @@ extension ScalarType {
       }, write: write, isPath: isPath)
   }
 
-  /// Creates a type of cluster file value that is a string and is written using its `description`.
   init(_ name: String, pattern: String, read: @escaping @Sendable (String) -> Value?)
   where Value: CustomStringConvertible {
     self.init(name, pattern: pattern, write: \.description, read: read)
@@ -64,7 +57,7 @@ extension ScalarType {
 }
 
 extension ScalarType where Value == Int {
-  /// Accepts a decimal integer in the range, without a sign or leading zeros.
+  /// Returns the type of decimal integers in the range, without a sign or leading zeros.
   static func integer(_ range: ClosedRange<Int>) -> ScalarType {
     ScalarType(
       name: "a whole number from \(range.lowerBound) to \(range.upperBound)",
@@ -83,7 +76,6 @@ extension ScalarType where Value == Int {
 }
 
 extension ScalarType where Value == Bool {
-  /// Accepts `true`, `yes`, `on`, `false`, `no` and `off`, ignoring case.
   static var boolean: ScalarType {
     ScalarType(
       name: "true or false", schema: .object(["type": "boolean"]),
@@ -98,11 +90,9 @@ extension ScalarType where Value == Bool {
 }
 
 extension ScalarType where Value: CaseIterable & RawRepresentable, Value.RawValue == String {
-  /// Accepts the raw value of any case of the enumeration, ignoring letter case.
   static var choice: ScalarType { choice(or: []) { Value(rawValue: $0.lowercased()) } }
 
-  /// Accepts any case of the enumeration, as parsed by `read`. The aliases are additional spellings
-  /// for the JSON Schema.
+  /// Returns the type of the cases that `read` parses. The JSON Schema also lists the aliases.
   static func choice(
     or aliases: [String], _ read: @escaping @Sendable (String) -> Value?
   ) -> ScalarType {
@@ -128,8 +118,7 @@ extension ScalarType where Value == NodeRole {
 }
 
 extension ScalarType where Value == String {
-  /// Accepts the name of a health check as `status` shows it. The quorum checks are rejected
-  /// because they cannot be ignored.
+  /// The name of a health check as `status` shows it, except those of the quorum.
   static var healthCheck: ScalarType {
     let check = ScalarType<HealthComponent>.choice
     return ScalarType(
@@ -144,7 +133,7 @@ extension ScalarType where Value == String {
 }
 
 extension ScalarType where Value == ByteCount {
-  /// Accepts a size in the range. All units are binary, so GB means GiB.
+  /// Returns the type of sizes in the range. All units are binary, so GB means GiB.
   static func size(_ range: ClosedRange<ByteCount>) -> ScalarType {
     ScalarType(
       "a size from \(range.lowerBound) to \(range.upperBound) such as 8GiB or 1536MiB (G, Gi and "
@@ -160,7 +149,6 @@ extension ScalarType where Value == ByteCount {
 }
 
 extension ScalarType where Value == Duration {
-  /// Accepts a timeout from one second to one week.
   static var duration: ScalarType {
     ScalarType(
       "a duration from 1s to 168h such as 90s, 10m or 1h30m",
@@ -266,8 +254,8 @@ extension ScalarType where Value == TimeSpec.Server {
 }
 
 extension StringProtocol {
-  /// This is true if the text has the characters and colons of an IPv6 address, without brackets or
-  /// a zone. It is not a full validation.
+  /// Whether the text looks like an IPv6 address without brackets or a zone. It is not fully
+  /// validated.
   var isIPv6Address: Bool {
     (String(self).contains("::") || count { $0 == ":" } == 7)
       && allSatisfy { $0.isASCII && ($0.isHexDigit || $0 == ":" || $0 == ".") }

@@ -2,16 +2,14 @@ package import ForgeModel
 import ForgeRedaction
 import ForgeSupport
 
-/// Stores the lines of an input file, so that an error message can quote a line and point to a
-/// column.
+/// The lines of an input file, for messages that quote a line and point to a column.
 package struct SourceText: Hashable, Sendable {
-  /// An error or warning does not quote a source line that is longer than this many bytes.
   static let maximumQuotedLineBytes = 500
-  /// A value is assumed to span at most this many lines. This bounds the searches for secrets and
-  /// invisible characters.
+  /// The most lines that a value is assumed to span, in searches for secrets and invisible
+  /// characters.
   private static let lookahead = 200
 
-  /// The text is split at YAML's line breaks. Invalid UTF-8 bytes are replaced with U+FFFD.
+  /// The text split at YAML's line breaks, with U+FFFD for invalid UTF-8.
   package let lines: [Substring]
 
   package init(_ bytes: [UInt8]) {
@@ -20,8 +18,7 @@ package struct SourceText: Hashable, Sendable {
     self.lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
   }
 
-  /// Returns the line at a position, or nil if the line does not exist, is too long or contains a
-  /// NUL byte.
+  /// Returns the line at a position, unless it is too long or contains a NUL byte.
   package func line(at position: SourcePosition) -> String? {
     guard lines.indices.contains(position.line - 1) else { return nil }
     let line = lines[position.line - 1]
@@ -29,8 +26,7 @@ package struct SourceText: Hashable, Sendable {
       ? String(line) : nil
   }
 
-  /// Attaches the source line to each finding, and redacts the file's secrets from the line, the
-  /// message and the hint.
+  /// Attaches the source line to each finding, and redacts the file's secrets from both.
   package func quote(in findings: [Finding]) -> [Finding] {
     let secrets = secrets(for: findings.compactMap(\.position))
     return findings.map { finding in
@@ -44,17 +40,15 @@ package struct SourceText: Hashable, Sendable {
     }
   }
 
-  /// Returns the secrets in the file that an error or warning at one of these positions could
-  /// quote, so that they can be redacted.
+  /// Returns the secrets that a finding at one of these positions could quote.
   package func secrets(for positions: [SourcePosition]) -> SourceSecrets {
     let count = positions.map(\.line).max().map { $0 + Self.lookahead } ?? 0
     return SourceSecrets(lines.prefix(count).map(String.init))
   }
 
-  /// Returns a hint about the first invisible character on the line of an error, ignoring comments.
-  /// If `orBefore` is true, the previous line is searched too, and earlier lines are searched for
-  /// characters that look like spaces. Such a character turns a key into plain text, and the YAML
-  /// parser reports the error only where that text ends.
+  /// Returns a hint about the first invisible character on the line, outside comments. `orBefore`
+  /// also searches the previous line, and earlier ones for characters that look like spaces. Those
+  /// turn a key into plain text, and the YAML parser reports the error only where that text ends.
   package func hiddenCharacter(near position: SourcePosition, orBefore: Bool) -> String? {
     for distance in 0...(orBefore ? Self.lookahead : 0) {
       let number = position.line - distance
@@ -75,17 +69,15 @@ package struct SourceText: Hashable, Sendable {
   }
 }
 
-/// Collects the secrets that ``Redaction`` finds in a file, so that they can be removed from
-/// messages that quote parts of the file.
+/// The secrets that ``Redaction`` finds in a file, for removal from messages that quote it.
 package struct SourceSecrets {
-  /// These are the file's lines with their secrets redacted.
+  /// The file's lines, redacted.
   let lines: [String]
   private var secrets: [(text: Substring, line: Int)] = []
 
-  /// A secret shorter than this is redacted only from errors and warnings about the line that
-  /// contains it.
+  /// The length below which a secret is redacted only from findings about its own line.
   private static let minimumSecretLength = 4
-  /// A message is searched for at most this many secrets.
+  /// The most secrets for which a message is searched.
   private static let limit = 500
 
   fileprivate init(_ written: [String]) {
@@ -97,7 +89,7 @@ package struct SourceSecrets {
     }
   }
 
-  /// Returns the parts of the original line that the redacted line replaces with a placeholder.
+  /// Returns the parts of `written` that `shown` replaces with a placeholder.
   private static func differences(_ written: String, _ shown: String) -> [Substring] {
     let kept = shown.replacing(Redaction.keyPlaceholder, with: Redaction.placeholder)
       .split(separator: Redaction.placeholder, omittingEmptySubsequences: false)
@@ -114,8 +106,7 @@ package struct SourceSecrets {
     }.filter { $0.contains { $0.isLetter || $0.isNumber } }
   }
 
-  /// Returns the message with all secrets redacted, including a secret that an excerpt has
-  /// truncated.
+  /// Returns the message with all secrets redacted, even one that an excerpt has truncated.
   package func removed(from message: String, at position: SourcePosition?) -> String {
     var message = message
     for (secret, line) in secrets
@@ -142,8 +133,7 @@ package struct SourceSecrets {
 }
 
 extension String {
-  /// Returns the text with the password of a malformed URL redacted. ``Redaction`` misses such a
-  /// password because it does not recognize the URL.
+  /// The text without the password of a malformed URL, which ``Redaction`` does not recognize.
   var withoutURLPassword: String {
     guard utf8.count <= SourceText.maximumQuotedLineBytes, contains("@") else { return self }
     return replacing(/(:\/\/[^:\s]+:|(?:^|url: *["']?)[^:\/\s]+:(?!\/\/| )).+@/) {

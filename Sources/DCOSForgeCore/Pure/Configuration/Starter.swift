@@ -2,14 +2,12 @@ import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-/// Generates the cluster file that `init` writes, which contains the default cluster and the most
-/// commonly changed settings.
+/// The cluster file that `init` writes, with the most commonly changed settings.
 package struct Starter: Sendable {
   private var file = ClusterFile()
 
-  /// Creates the initial cluster file from the options of `init`. `image` is the name of a
-  /// ``CloudImage``, a path or a URL. Throws an error of category `configuration` that names the
-  /// invalid option.
+  /// Creates the file from the options of `init`. `image` is a ``CloudImage`` name, a path or a
+  /// URL.
   package init(
     masters: Int = 3, agents: Int = 3, memory: String? = nil, version: DCOSVersion? = nil,
     cidr: String? = nil, image: String? = nil
@@ -28,8 +26,8 @@ package struct Starter: Sendable {
     try place(masters: masters, agents: agents)
   }
 
-  /// Creates the file for a small practice copy of a cluster, with different cluster and node
-  /// names. A nil `masters`, `agents` or `version` is derived from the original cluster.
+  /// Creates the file for a small practice copy of a cluster, with different names. A nil
+  /// `masters`, `agents` or `version` is derived from the original.
   package init(
     copying source: ClusterSpec, masters: Int?, agents: Int?, memory: String?,
     version: DCOSVersion?, cidr: String, image: String?
@@ -77,8 +75,7 @@ package struct Starter: Sendable {
     }
   }
 
-  /// Applies the `--name` option. The network is renamed too, because two clusters cannot share one
-  /// network.
+  /// Renames the cluster and its network, because two clusters cannot share one network.
   package mutating func rename(_ name: String) throws(ForgeError) {
     file.cluster = try Self.read(name, .clusterName, "--name")
     guard name != ClusterFile().cluster else { return }
@@ -91,8 +88,7 @@ package struct Starter: Sendable {
 
   package mutating func useInstaller(_ source: ArtifactSource) { file.dcos.installer = source }
 
-  /// Sets `ssh.authorized_keys` from the contents of a `.pub` file. It does nothing unless the file
-  /// contains exactly one Ed25519 key.
+  /// Authorizes the text of a `.pub` file, if it contains exactly one Ed25519 key.
   package mutating func authorize(_ text: String) {
     let lines = text.split(whereSeparator: \.isNewline).map(String.init)
       .filter { line in !line.hasPrefix("#") && line.contains { !$0.isWhitespace } }
@@ -115,8 +111,8 @@ package struct Starter: Sendable {
     file.image.source.location = try Self.read(image, .pathOrURL, "--image")
   }
 
-  /// Assigns names and addresses to the nodes. The nodes use the default host numbers if those fit
-  /// in the subnet, and consecutive addresses otherwise.
+  /// Names the nodes and gives them the default host numbers if those fit, or else consecutive
+  /// ones.
   private mutating func place(masters: Int, agents: Int) throws(ForgeError) {
     let cidr = file.network.cidr
     let size = 1 << (32 - cidr.prefixLength)
@@ -160,16 +156,14 @@ package struct Starter: Sendable {
       .configuration, "\(option) must be \(wanted)", next: [.external(.changeArguments, why)])
   }
 
-  /// Renders the cluster file. Rarely changed keys appear as comments if they have their default
-  /// values.
+  /// The file, in which rarely changed keys with default values are comments.
   package var text: String {
     ClusterFileText.commented(
       zip(ClusterFile.keys.map { $0.describe(file) }, ClusterFile.description)
         .map(adjustedForStarter).filter { $0.name != "imported" })
   }
 
-  /// Adjusts a key for the file that `init` writes, so that a non-default value is not commented
-  /// out and the key's example matches this cluster.
+  /// Returns the key with an example that fits this cluster, uncommented if it is not the default.
   private func adjustedForStarter(
     _ key: KeyDescription, _ standard: KeyDescription
   ) -> KeyDescription {

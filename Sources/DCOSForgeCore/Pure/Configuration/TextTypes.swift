@@ -9,8 +9,7 @@ extension ScalarType where Value == String {
     ScalarType(name, pattern: pattern, write: { $0 }, read: { isValid($0) ? $0 : nil })
   }
 
-  /// Creates a type for ASCII words. `first` and `rest` are regular-expression character classes
-  /// for the first character and for the following ones.
+  /// Returns a type for ASCII words. `first` and `rest` are regular-expression character classes.
   private static func word(
     _ name: String, first: String, rest: String, length: ClosedRange<Int>
   ) -> ScalarType {
@@ -21,8 +20,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Returns true if the byte is in a character class written as in a regular expression, such as
-  /// `a-z0-9_`.
+  /// Returns whether the byte is in a character class such as `a-z0-9_`.
   private static func within(_ byte: UInt8, _ set: String) -> Bool {
     let bytes = Array(set.utf8)
     var index = 0
@@ -50,7 +48,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Accepts the name of a libvirt network or of a host bridge.
+  /// The name of a libvirt network or of a host bridge.
   static var networkName: ScalarType {
     word(
       "a name of letters, digits, dots, hyphens and underscores",
@@ -63,8 +61,7 @@ extension ScalarType where Value == String {
       length: 1...32)
   }
 
-  /// Accepts a DNS domain that leaves room for a 63-character node name within the 253 characters
-  /// that RFC 1035 allows.
+  /// A DNS domain that leaves room for a 63-character node name within RFC 1035's 253 characters.
   static var domainName: ScalarType {
     let label = "[a-z0-9]([a-z0-9-]*[a-z0-9])?"
     return text(
@@ -76,7 +73,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Accepts a user name that cloud-init can create with useradd.
+  /// A user name that cloud-init can create with useradd.
   static var account: ScalarType {
     word("a user name", first: "A-Za-z_", rest: "A-Za-z0-9_.-", length: 1...32).explained { _ in
       "at most 32 letters, digits, dots, hyphens and underscores, starting with a letter or "
@@ -84,7 +81,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Accepts the name of an existing account, which may come from a directory service.
+  /// The name of an existing account, which may come from a directory service.
   static var login: ScalarType {
     text("a user name", pattern: "^[^- ]", where: OperatorLogin.isUser).explained { _ in
       #"a name such as centos, jo@corp.example or CORP\jo, without quotes or shell operators"#
@@ -95,7 +92,7 @@ extension ScalarType where Value == String {
     word("a cluster ID", first: "A-Za-z0-9", rest: "A-Za-z0-9-", length: 1...64)
   }
 
-  /// Accepts a destination for `ssh` that cannot be mistaken for an option.
+  /// A destination for `ssh` that cannot be mistaken for an option.
   static var sshDestination: ScalarType {
     text(
       "a host name, an address or an ssh_config alias", pattern: "^[^- ][^ ]*$",
@@ -103,28 +100,25 @@ extension ScalarType where Value == String {
     ).explained { _ in "write it as for ssh, such as jo@bastion or ssh://jo@bastion:2222" }
   }
 
-  /// Accepts the ID of a yum repository.
   static var repositoryID: ScalarType {
     word(
       "a name of letters, digits and ._:+-",
       first: "A-Za-z0-9_", rest: "A-Za-z0-9._:+-", length: 1...200)
   }
 
-  /// Accepts the name of an RPM package.
   static var packageName: ScalarType {
     word(
       "a name of letters, digits and ._+-",
       first: "A-Za-z0-9", rest: "A-Za-z0-9._+-", length: 1...100)
   }
 
-  /// Accepts the version of an RPM package, with an optional epoch and release.
+  /// The version of an RPM package, with an optional epoch and release.
   static var packageVersion: ScalarType {
     word("a version such as 18.09.9", first: "0-9", rest: "A-Za-z0-9._+~:-", length: 1...100)
   }
 
-  /// Accepts a Mesos agent attribute of the form `NAME:VALUE`, where the value is a text, a number
-  /// or ranges. The syntax follows `Attributes::parse` in Mesos. Nodes store the attribute in
-  /// single quotes in an environment file.
+  /// `NAME:VALUE` with a text, a number or ranges, following `Attributes::parse` in Mesos. Nodes
+  /// store the attribute in single quotes in an environment file.
   static var mesosAttribute: ScalarType {
     let name = "A-Za-z0-9_./-"
     let value = "A-Za-z0-9_./:,+=@-"
@@ -144,8 +138,8 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Accepts a mount point for a data disk. Directories that the guest needs before it mounts the
-  /// disk are rejected.
+  /// A data disk's mount point, excluding directories that the guest needs before it mounts the
+  /// disk.
   static var mountPoint: ScalarType {
     let trees = [
       "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys",
@@ -177,7 +171,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Accepts a container image reference in the grammar of Docker's `reference` package.
+  /// An image reference in the grammar of Docker's `reference` package.
   static var containerImage: ScalarType {
     let registry = #"([A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:]+\])(:[0-9]+)?"#
     let part = "[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*"
@@ -192,7 +186,6 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Accepts any non-empty text on one line.
   static var line: ScalarType { text("a string", pattern: "^.+$") { !$0.isEmpty } }
 
   static var libvirtURI: ScalarType {
@@ -203,17 +196,14 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Accepts an absolute path on the hypervisor host.
   static var hostPath: ScalarType {
     text("an absolute path on the hypervisor host", pattern: "^(/|~/)") { $0.hasPrefix("/") }
       .asPath
   }
 
-  /// Accepts a path on the workstation. A relative path is resolved against the cluster file's
-  /// directory.
+  /// A path on the workstation, which may be relative to the cluster file's directory.
   static var path: ScalarType { text("a path", pattern: "^([^~]|~/)") { isPath($0) }.asPath }
 
-  /// Accepts a path on the workstation, or an `http`, `https` or `file` URL.
   static var pathOrURL: ScalarType {
     text("a path or a URL: http, https, file:///PATH", pattern: "^([^~]|~/)") { text in
       text.contains("://") ? isURL(text, schemes: ["http", "https", "file"]) : isPath(text)
@@ -244,8 +234,8 @@ extension ScalarType where Value == String {
     url[(url.firstRange(of: "://")?.upperBound ?? url.startIndex)...].prefix { !"/?#".contains($0) }
   }
 
-  /// Returns true if the URL's user name or password contains an unencoded `@` or `#`, at which
-  /// curl would split the URL.
+  /// Returns whether the credentials contain an unencoded `@` or `#`, at which curl would split the
+  /// URL.
   private static func hasUnencodedCredentials(_ url: String) -> Bool {
     let authority = authority(of: url)
     let rest = url[authority.endIndex...]
@@ -260,8 +250,7 @@ extension ScalarType where Value == String {
     }.explained { url in url.contains("@") ? encodingHint : urlHint(url) }
   }
 
-  /// Accepts a proxy URL that both curl and Docker can use. As in those tools, a bare `HOST:PORT`
-  /// means an HTTP proxy.
+  /// A proxy URL for both curl and Docker. As in those tools, `HOST:PORT` means an HTTP proxy.
   static var proxyURL: ScalarType {
     ScalarType(
       "an http, https or socks5 URL", pattern: "://.|:[0-9]+/?$", write: { $0 },
@@ -279,8 +268,8 @@ extension ScalarType where Value == String {
     ).explained { hasEncodedCredentials($0) ? urlHint($0) : encodingHint }
   }
 
-  /// Returns true if the URL's credentials, if any, are a valid RFC 3986 userinfo. Docker (through
-  /// Go's net/url) requires this of everything before the last `@`.
+  /// Returns whether any credentials are a valid RFC 3986 userinfo. Docker (through Go's net/url)
+  /// requires this of everything before the last `@`.
   private static func hasEncodedCredentials(_ url: String) -> Bool {
     let parts = url[authority(of: url).startIndex...]
     guard let end = parts.lastIndex(of: "@") else { return true }
@@ -288,7 +277,7 @@ extension ScalarType where Value == String {
       .allSatisfy { within($0, "A-Za-z0-9._~!$&'()*+,;=:-") }
   }
 
-  /// Accepts one `no_proxy` entry, or several separated by commas as in the environment variable.
+  /// One `no_proxy` entry, or several separated by commas as in the environment variable.
   static var proxyException: ScalarType {
     ScalarType(
       "a host, a .domain, an address or a CIDR", pattern: "^[^-, ]", write: { $0 },
@@ -307,8 +296,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// Accepts the location of a yum repository or key, which is one or more space-separated URLs
-  /// that may contain yum variables.
+  /// One or more space-separated URLs, which may contain yum variables.
   static var repositoryURL: ScalarType {
     text("an http, https, ftp or file URL", pattern: "^(https?|ftp|file)://.") { text in
       // Allow only yum's own variables. Other uppercase names are shell variables, which nothing
@@ -321,14 +309,13 @@ extension ScalarType where Value == String {
     }.explained(by: urlHint)
   }
 
-  /// Accepts the line in the `.pub` file of an Ed25519 host key.
+  /// The line in the `.pub` file of an Ed25519 host key.
   static var hostKey: ScalarType {
     text("a public host key such as ssh-ed25519 AAAA…", pattern: "^ssh-ed25519 [A-Za-z0-9+/]+=*") {
       HostKey.publicKey(inLine: $0) != nil
     }
   }
 
-  /// Accepts one line of an authorized_keys file.
   static var authorizedKey: ScalarType {
     text("a public key in authorized_keys format", pattern: "(ssh|ecdsa|sk)-[^ ]+ [A-Za-z0-9+/]+=*")
     {
@@ -370,9 +357,8 @@ extension ScalarType where Value == String {
 }
 
 extension OperatorLogin {
-  /// Returns true if the text is a valid user name for `ssh -l` and contains nothing that a shell
-  /// would act on. This follows `valid_ruser` in OpenSSH's ssh.c. A trailing `$` is allowed for
-  /// machine accounts.
+  /// Returns whether the text is a user name for `ssh -l` with nothing that a shell would act on.
+  /// It follows `valid_ruser` in OpenSSH's ssh.c, and allows a trailing `$` for machine accounts.
   package static func isUser(_ text: String) -> Bool {
     let name = text.hasSuffix("$") ? text.dropLast() : text[...]
     guard let first = name.first, let last = name.last, text.utf8.count <= 255 else { return false }
@@ -381,9 +367,9 @@ extension OperatorLogin {
       && name.allSatisfy { $0.isLetter || $0.isNumber || #"_.@\+:#%=/ -"#.contains($0) }
   }
 
-  /// Returns true if the text is `[ssh://][USER@]HOST[:PORT]`, or a comma-separated list of these
-  /// as for `ssh -J`. The allowed characters are restricted because ssh decodes a jump host's URI
-  /// and passes its parts to a shell unquoted.
+  /// Returns whether the text is `[ssh://][USER@]HOST[:PORT]`, or a list of these as for `ssh -J`.
+  /// The characters are restricted because ssh decodes a jump host's URI and passes its parts to a
+  /// shell unquoted.
   package static func isDestination(_ text: String) -> Bool {
     let hops = text.split(separator: ",", omittingEmptySubsequences: false)
     return text.utf8.count <= 1024

@@ -1,8 +1,7 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// Produces the errors and warnings for an upgrade from the installed DC/OS version to the
-/// requested one.
+/// The errors and warnings for an upgrade from the installed DC/OS version to the requested one.
 package struct UpgradeFindings: Sendable {
   package let installed: DCOSVersion
   package let wanted: DCOSVersion
@@ -12,15 +11,13 @@ package struct UpgradeFindings: Sendable {
     self.wanted = wanted
   }
 
-  /// This sentence states whether DC/OS's documentation lists the upgrade as supported.
   package var summary: String {
     if installed == wanted { return "DC/OS stays at \(wanted); only its configuration changes" }
     let isDocumented = UpgradePaths.isDocumented(from: installed, to: wanted)
     return "DC/OS \(installed) → \(wanted): \(isDocumented ? "" : "not ")a documented upgrade"
   }
 
-  /// Returns the findings, all located at `place`, where the requested version is set. A finding of
-  /// severity error describes an upgrade that `up` refuses by default.
+  /// Returns the findings, all located at `place`. An error means that `up` refuses by default.
   package func findings(at place: SourcePosition?) -> [Finding] {
     if let reason = UpgradePaths.refusal(from: installed, to: wanted) {
       return [

@@ -1,6 +1,6 @@
 import CYAML
 
-/// Represents one event from libyaml's parser.
+/// An event from libyaml's parser.
 package struct YAMLEvent {
   package enum Kind {
     case streamStart, streamEnd, documentStart, documentEnd, alias, scalar
@@ -8,27 +8,23 @@ package struct YAMLEvent {
   }
 
   package var kind: Kind
-  /// The line and column of the event's start both count from 1.
+  /// The line of the event's start. Lines and columns count from 1.
   package var line: Int
   package var column: Int
-  /// This is the event's position in the YAML input, measured in Unicode scalars from the start.
+  /// The position in the input, in Unicode scalars.
   package var range: Range<Int>
-  /// This is the anchor that a YAML node defines, or the anchor that an alias refers to.
+  /// The anchor that a node defines, or that an alias refers to.
   package var anchor: String?
-  /// This is the YAML node's explicit tag, or nil if it has none.
   var tag: String?
-  /// The text is meaningful only for a scalar event.
+  /// The text, for a scalar event only.
   package var text: String
-  /// The style is meaningful only for a scalar event.
+  /// The style, for a scalar event only.
   package var style: YAMLNode.Style
 }
 
-/// Describes the error that stopped libyaml's parser.
 package struct YAMLParseError: Error {
-  /// This is libyaml's description of the problem.
   package var problem: String
-  /// The location is a line and column, both counted from 1, or a byte offset for an encoding
-  /// error.
+  /// A line and column, counted from 1, or a byte offset for an encoding error.
   var place: Place
 
   enum Place {
@@ -37,11 +33,11 @@ package struct YAMLParseError: Error {
   }
 }
 
-/// Wraps libyaml's parser, and yields the events of one input.
+/// The events that libyaml's parser yields for one input.
 @safe package struct YAMLEvents: ~Copyable {
   private let parser: OpaquePointer
 
-  /// Creates a YAML parser that keeps its own copy of the bytes.
+  /// Creates a parser that keeps its own copy of the bytes.
   package init(_ bytes: [UInt8]) throws(YAMLParseError) {
     let opened = unsafe bytes.withUnsafeBufferPointer { buffer in
       unsafe cyaml_open(buffer.baseAddress, buffer.count)
@@ -54,8 +50,7 @@ package struct YAMLParseError: Error {
 
   deinit { unsafe cyaml_close(parser) }
 
-  /// Returns the next event. The last event is `streamEnd`, and this method must not be called
-  /// again after it.
+  /// Returns the next event. It must not be called again after `streamEnd`.
   package mutating func next() throws(YAMLParseError) -> YAMLEvent {
     var raw = unsafe cyaml_event()
     var fault = unsafe cyaml_fault()

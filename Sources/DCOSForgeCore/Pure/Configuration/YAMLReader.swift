@@ -2,44 +2,34 @@ import CYAML
 package import ForgeModel
 import ForgeSupport
 
-/// Parses untrusted bytes as YAML into documents with source positions, or into one finding that
-/// explains the failure. The reader preserves what is written, including repeated keys, tags and
-/// quoting, and leaves the interpretation of scalars and merge keys to its callers. ``Limits``
-/// bounds its memory and time for any input.
+/// A parser of untrusted bytes into YAML documents with source positions. It preserves repeated
+/// keys, tags and quoting, and leaves scalars and merge keys for callers to interpret.
 package struct YAMLReader: Sendable {
-  /// These limits bound the memory and time that parsing one input may take.
+  /// The bounds on the memory and time that parsing any input may take.
   package struct Limits: Sendable {
-    /// The input may be at most this many bytes long.
     package var bytes = 1 << 20
-    /// This limits the nesting depth, including the levels inside aliases. libyaml's running time
-    /// grows with the square of the depth.
+    /// The nesting depth, also inside aliases. libyaml's running time grows with its square.
     package var depth = 64
-    /// This limits the number of YAML nodes before aliases are expanded.
+    /// The number of nodes before aliases are expanded.
     package var nodes = 100_000
-    /// This limits the number of YAML nodes after all aliases are expanded.
     package var expandedNodes = 200_000
-    /// This limits the total size of scalars and tags after all aliases and tag prefixes are
-    /// expanded.
+    /// The size of all scalars and tags after aliases and tag prefixes are expanded.
     package var expandedBytes = 4 << 20
-    /// This limits the number of `%TAG` lines, because libyaml compares each one with all the
-    /// others.
+    /// The number of `%TAG` lines, each of which libyaml compares with all the others.
     package var directives = 100
 
     package init() {}
   }
 
-  /// Returns the name and version of the underlying YAML library.
+  /// The name and version of the underlying library.
   package static var library: String {
     "libyaml " + (unsafe String(cString: cyaml_version()))
   }
 
-  /// Contains the parsed documents and the error, if any, that stopped the parser.
   package struct Reading: Sendable {
-    /// These are the documents before the first error. An empty document is represented as an empty
-    /// plain scalar.
+    /// The documents before the first error. An empty document is an empty plain scalar.
     package var documents: [YAMLNode]
-    /// This is the error that stopped the parser, or nil if the whole input was read. Its
-    /// `sourceLine` is not filled in yet.
+    /// The error that stopped the parser, without its `sourceLine`.
     package var fault: Finding?
   }
 
@@ -47,7 +37,7 @@ package struct YAMLReader: Sendable {
 
   package init(limits: Limits = Limits()) { self.limits = limits }
 
-  /// Parses every document in the input. `file` is the file name to use in source positions.
+  /// Parses every document. `file` is the name to use in source positions.
   package func read(_ bytes: [UInt8], file: String) -> Reading {
     let hasByteOrderMark = bytes.starts(with: SavedText.byteOrderMark)
     var reading = Reading(documents: [], fault: nil)
@@ -80,15 +70,14 @@ package struct YAMLReader: Sendable {
   }
 }
 
-/// Builds `YAMLNode` trees from libyaml's events while enforcing the reader's limits.
+/// A builder of trees from libyaml's events that enforces the reader's limits.
 private struct YAMLComposer: ~Copyable {
   private var events: YAMLEvents
   private let bytes: [UInt8]
   private let file: String
   private let limits: YAMLReader.Limits
   private var anchors: [String: YAMLNode] = [:]
-  /// These anchors belong to nodes that are still being parsed, so an alias to one of them is
-  /// recursive.
+  /// The anchors of nodes that are still being parsed, to which an alias would be recursive.
   private var open: Set<String> = []
   private var nodes = 0
   private var expandedNodes = 0
@@ -103,7 +92,6 @@ private struct YAMLComposer: ~Copyable {
     }
   }
 
-  /// Returns the next document, or nil at the end of the input.
   mutating func nextDocument() throws(Finding) -> YAMLNode? {
     while true {
       let event = try next()

@@ -1,10 +1,9 @@
 import CYAML
 
-/// Serializes nodes as block-style YAML with libyaml's emitter, without wrapping long lines. Plain
-/// scalars stay unquoted where YAML allows it, so that a number remains a number. Source positions
-/// are ignored.
+/// A writer of block-style YAML with libyaml's emitter, which does not wrap long lines. Plain
+/// scalars stay unquoted where YAML allows it, so that a number remains a number.
 package enum YAMLWriter {
-  /// Returns the node as one YAML document, or nil if a tag or text cannot be represented in YAML.
+  /// Returns the node as one document, or nil if YAML cannot represent a tag or text.
   package static func text(of node: YAMLNode) -> String? {
     guard let writer = unsafe cyaml_writer_open() else { return nil }
     defer { unsafe cyaml_writer_close(writer) }

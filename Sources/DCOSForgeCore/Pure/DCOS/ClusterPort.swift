@@ -1,18 +1,18 @@
 package import ForgeModel
 
-/// Lists the TCP ports that DC/OS needs between nodes, most important first. The sources are
-/// `gen/dcos-config.yaml` and `packages/` in dcos/dcos 1.11.13, 1.13.9 and 2.2.1. The other ports
-/// in DC/OS's documentation are local, unused, or only for TLS and DC/OS Enterprise.
+/// A TCP port that DC/OS needs between nodes, most important first. The sources are
+/// `gen/dcos-config.yaml` and `packages/` in dcos/dcos 1.11.13, 1.13.9 and 2.2.1. The other
+/// documented ports are local, unused, or only for TLS and DC/OS Enterprise.
 package enum ClusterPort: Int, CaseIterable, Sendable {
   case zooKeeperElection = 3888
-  /// Only the ZooKeeper leader listens on this port.
+  /// A port on which only the ZooKeeper leader listens.
   case zooKeeperQuorum = 2888
   case mesosMaster = 5050
   case mesosAgent = 5051
   case zooKeeperClient = 2181
-  /// Only the Marathon leader listens on this port.
+  /// A port on which only the Marathon leader listens.
   case marathonDriver = 15101
-  /// Only the Metronome leader listens on this port.
+  /// A port on which only the Metronome leader listens.
   case metronomeDriver = 15201
   case etcdPeer = 2380
   case cockroachDB = 26257
@@ -56,9 +56,7 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
     }
   }
 
-  /// Returns the systemd unit that listens on this port if a master may lack that unit, and nil
-  /// otherwise. A master can lack the unit before an upgrade adds it, or because the configuration
-  /// disables it.
+  /// The listening unit, if a master may lack it before an upgrade or because it is disabled.
   package var optionalUnit: String? {
     switch self {
     case .etcdPeer, .etcdClient: "dcos-etcd.service"

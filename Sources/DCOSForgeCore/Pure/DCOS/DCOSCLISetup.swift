@@ -1,23 +1,21 @@
 package import ForgeModel
 
-/// Builds the `dcos cluster setup` command that connects the DC/OS CLI to a cluster.
+/// The `dcos cluster setup` command that connects the DC/OS CLI to a cluster.
 package struct DCOSCLISetup: Hashable, Sendable {
   private let dashboard: String
   private let requiresLogin: Bool
   private let options: [String]
 
-  /// `dashboard` is the URL of the DC/OS dashboard, and `options` are extra arguments for `dcos
-  /// cluster setup`.
+  /// Creates the command for the dashboard's URL, with `options` as extra arguments.
   package init(dashboard: String, requiresLogin: Bool, options: [String]) {
     self.dashboard = dashboard
     self.requiresLogin = requiresLogin
     self.options = options
   }
 
-  /// Returns the command and its arguments. If a login is required, the command uses HTTPS, because
-  /// the login token must not cross the network unencrypted, and it accepts Admin Router's
-  /// self-signed certificate. The options are valid since dcos-cli 0.5, which shipped with DC/OS
-  /// 1.10.
+  /// The command and its arguments, valid since dcos-cli 0.5 (DC/OS 1.10). A login uses HTTPS with
+  /// Admin Router's self-signed certificate, because the token must not cross the network
+  /// unencrypted.
   package var words: [String] {
     let place = dashboard.hasSuffix("/") ? String(dashboard.dropLast()) : dashboard
     let url =
@@ -25,7 +23,7 @@ package struct DCOSCLISetup: Hashable, Sendable {
     return ["dcos", "cluster", "setup", url] + (requiresLogin ? ["--insecure"] : []) + options
   }
 
-  /// Returns the warnings to show to the operator before `dcos cluster setup` runs.
+  /// The warnings to show before the command runs.
   package var notes: [String] {
     requiresLogin
       ? [
@@ -35,7 +33,7 @@ package struct DCOSCLISetup: Hashable, Sendable {
       ] : []
   }
 
-  /// Returns the error to report when the `dcos` program is not in PATH.
+  /// Returns the error for a `dcos` program that is not in PATH.
   package static func missing(_ version: DCOSVersion) -> ForgeError {
     ForgeError(
       .configuration, "the dcos CLI was not found in PATH",

@@ -1,8 +1,8 @@
 package import ForgeModel
 
-/// A systemd unit of DC/OS, and what it needs. The node's `dcos.target.wants` decides which units
-/// it has. The table here comes from the unit files under `packages/` in each DC/OS release, and
-/// from the commands that they run before they start.
+/// A systemd unit of DC/OS, and what it needs. A node's `dcos.target.wants` decides which units it
+/// has. The table comes from the unit files under `packages/` in each release, and from the
+/// commands that they run before they start.
 package struct DCOSUnit: Hashable, Sendable {
   /// When a unit is expected to run.
   package enum Duty: Hashable, Sendable {
@@ -53,7 +53,6 @@ package struct DCOSUnit: Hashable, Sendable {
   }
 }
 
-/// The units of one role in one version of DC/OS.
 private struct Table {
   typealias Need = DCOSUnit.Need
 
@@ -82,10 +81,11 @@ private struct Table {
   private var bootstrap: [Need] {
     role == .master ? [.unit("dcos-exhibitor.service")] + quorum : []
   }
-  /// `bootstrap` of a unit that reads the cluster's ID from ZooKeeper, which an agent finds by name.
+  /// `bootstrap` of a unit that reads the cluster's ID from ZooKeeper, which an agent finds by
+  /// name.
   private var clusterID: [Need] { role == .master ? bootstrap : names + quorum }
 
-  /// Calico finds etcd under a name that dcos-net resolves.
+  /// etcd, which Calico finds under a name that dcos-net resolves.
   private var calicoStore: [Need] { names + [.anyMaster("dcos-etcd.service")] }
 
   // MARK: kinds of unit

@@ -1,6 +1,6 @@
 package import ForgeModel
 
-/// Identifies one of the cluster's web UIs on one master.
+/// A web UI of the cluster on one master.
 package struct Endpoint: Hashable, Sendable {
   package enum Service: String, CaseIterable, Sendable {
     case dashboard = "Dashboard"
@@ -8,7 +8,6 @@ package struct Endpoint: Hashable, Sendable {
     case marathon = "Marathon"
     case mesos = "Mesos"
 
-    /// Returns the part of the URL after the host, which is the port and the path.
     fileprivate var portAndPath: String {
       switch self {
       case .dashboard: "/"
@@ -29,7 +28,6 @@ package struct Endpoint: Hashable, Sendable {
     url = "http://\(node.address)\(service.portAndPath)"
   }
 
-  /// Returns the endpoints on all masters, grouped by service.
   package static func list(of spec: ClusterSpec) -> [Endpoint] {
     Service.allCases.flatMap { service in
       spec.nodes(.master).map { Endpoint(service, on: $0) }

@@ -1,47 +1,44 @@
 package import ForgeModel
 
-/// Identifies a part of a node, or of DC/OS on that node, whose health is reported separately. The
-/// cases are in the order of `status`'s rows, which is that of DC/OS's troubleshooting guide. It
-/// does not say what causes what; ``DCOSUnit`` does.
+/// A part of a node, or of DC/OS on it, whose health is reported separately. The order is that of
+/// `status` and of DC/OS's troubleshooting guide. It does not say what causes what; ``DCOSUnit``
+/// does.
 package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
-  /// This check covers the libvirt domain that carries dcosforge's metadata for the node.
+  /// The libvirt domain that carries the node's metadata.
   case machine
-  /// This check compares the node's planned IP address with its DHCP lease, its actual address, and
-  /// the address that DC/OS uses.
+  /// The planned IP address, compared with the DHCP lease, the actual one and the one DC/OS uses.
   case address
   case ssh
-  /// This check covers the node's time synchronization and its offset from the other nodes.
+  /// The time synchronization, and the offset from the other nodes.
   case clock
-  /// This check covers the free space on the file systems that DC/OS writes to.
+  /// The free space on the file systems that DC/OS writes to.
   case disk
   case docker
-  /// This check looks for a firewall that could block traffic between nodes.
   case firewall
-  /// This check covers the TCP connections from this node to the other nodes.
+  /// The TCP connections to the other nodes.
   case connectivity
-  /// This check covers Exhibitor and the ZooKeeper server that it supervises.
+  /// Exhibitor and the ZooKeeper server that it supervises.
   case exhibitor
   case mesosMaster = "mesos-master"
   case mesosDNS = "mesos-dns"
-  /// This check covers dcos-net, which serves DNS on every node.
+  /// dcos-net, which serves DNS on every node.
   case dnsForwarder = "dns-forwarder"
   case marathon
-  /// This check covers Metronome, DC/OS's job scheduler.
+  /// Metronome, DC/OS's job scheduler.
   case jobs
-  /// This check covers Admin Router on a master.
+  /// Admin Router on a master.
   case adminRouter = "admin-router"
   case mesosAgent = "mesos-agent"
-  /// This check covers Admin Router on an agent.
+  /// Admin Router on an agent.
   case agentRouter = "agent-router"
-  /// This check covers the DC/OS units that belong to no other component.
   case otherUnits = "other-units"
-  /// This check reports the results of DC/OS's own node checks.
+  /// DC/OS's own node checks.
   case nodeChecks = "node-checks"
-  /// This check verifies that Marathon and Metronome are subscribed to the Mesos leader.
+  /// The subscription of Marathon and Metronome to the Mesos leader.
   case frameworks
-  /// This check verifies that recent tasks on an agent were able to start.
+  /// The ability of recent tasks on an agent to start.
   case taskLaunch = "task-launch"
-  /// This check covers the web server that serves the installation files from the bootstrap node.
+  /// The bootstrap node's web server for the installation files.
   case installer
 
   package static func < (one: HealthComponent, other: HealthComponent) -> Bool {
@@ -51,7 +48,6 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   private static let order = allCases
   private var ordinal: Int { Self.order.firstIndex(of: self) ?? 0 }
 
-  /// Returns the components of a node with this role, in troubleshooting order.
   package static func list(for role: NodeRole) -> [HealthComponent] {
     let node: [HealthComponent] = [.machine, .address, .ssh, .clock, .disk, .docker]
     return switch role {
@@ -70,12 +66,11 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
     }
   }
 
-  /// This is true for the services of DC/OS that run on the node, as opposed to the VM and its
-  /// operating system.
+  /// Whether the component is part of DC/OS rather than of the VM or its operating system.
   package var isDCOSService: Bool { self >= .exhibitor && self <= .nodeChecks }
 
-  /// Returns the systemd units of this component for a role. The list is empty for components
-  /// without units, and for `otherUnits` and `nodeChecks`, which cover the remaining units.
+  /// Returns the systemd units. `otherUnits` and `nodeChecks` list none, but cover the remaining
+  /// ones.
   package func units(for role: NodeRole) -> [String] {
     switch self {
     case .machine, .address, .ssh, .disk, .connectivity, .frameworks, .taskLaunch, .installer: []

@@ -1,10 +1,9 @@
 import ForgeSupport
 
-/// Checks the text of DC/OS's `ip-detect` script, which prints a node's address, without running
-/// it.
+/// Checks of the text of DC/OS's `ip-detect` script, which do not run it.
 package enum IPDetectScript {
-  /// Returns the problems that would keep DC/OS from using the script. The script's line endings
-  /// must already be converted, as DC/OS's installer converts them.
+  /// Returns the script's problems. Its line endings must already be converted as the installer
+  /// does.
   package static func findings(_ script: [UInt8]) -> [String] {
     guard !script.isEmpty else { return ["the file is empty"] }
     if let encoding = SavedText.foreignEncoding(of: script) {

@@ -2,8 +2,7 @@ package import ForgeModel
 import ForgeSupport
 
 extension ClusterSpec {
-  /// Returns the error that refuses changes if this is an imported cluster of an unsupported kind,
-  /// or nil if changes are allowed. The error lists the commands that still work.
+  /// The error that refuses changes to an imported cluster of an unsupported kind.
   package var unsupported: ForgeError? {
     if imported?.variant == .enterprise { return Self.unsupported(name, isEnterprise: true, "") }
     guard imported != nil, !dcos.version.isSupported else { return nil }
@@ -15,9 +14,8 @@ extension ClusterSpec {
       disposition: .final)
   }
 
-  /// Returns the error that refuses changes to a cluster that runs DC/OS Enterprise or came from a
-  /// cloud template, or nil for any other cluster. `provider` is the cloud provider that a node
-  /// reports, or is empty.
+  /// Returns the error that refuses changes to DC/OS Enterprise or to a cluster from a cloud
+  /// template. `provider` is the cloud provider that a node reports, or is empty.
   package static func unsupported(_ name: String, isEnterprise: Bool, _ provider: String)
     -> ForgeError?
   {

@@ -1,17 +1,15 @@
 package import ForgeModel
 
-/// Parses the shell script at the start of `dcos_generate_config.sh` to identify the installer's
-/// build. The format follows `make_installer_docker` in `gen/build_deploy/bash.py`.
+/// The shell script at the start of `dcos_generate_config.sh`, which identifies its build. The
+/// format follows `make_installer_docker` in `gen/build_deploy/bash.py`.
 package struct InstallerHeader {
-  /// This is the script's length in bytes. A tar archive follows the script.
+  /// The script's length in bytes. A tar archive follows it.
   package let length: Int
-  /// This is the abbreviated Git commit in the name of the installer's Docker image, if the name
-  /// has one.
+  /// The abbreviated Git commit in the name of the installer's Docker image.
   package let commit: String?
   package let isEnterprise: Bool
 
-  /// Parses the first bytes of `dcos_generate_config.sh`. Returns nil if they lack the `#EOF#` line
-  /// that ends its shell script.
+  /// Parses the installer's first bytes, which must include the script's closing `#EOF#` line.
   package init?(_ head: [UInt8]) {
     guard let end = head.firstRange(of: Array("\n#EOF#\n".utf8)) else { return nil }
     length = end.upperBound
@@ -20,12 +18,11 @@ package struct InstallerHeader {
     isEnterprise = script.contains("\n# variant: ee\n")
   }
 
-  /// This is the installer's DC/OS version, or nil if the installer is not a known open-source
-  /// release.
+  /// The DC/OS version, or nil if the installer is not a known open-source release.
   package var version: DCOSVersion? { DCOSVersion(Self.releases[commit ?? ""] ?? "") }
 
-  /// Maps the commit of each release tag in `dcos/dcos` to its version. 1.13.10, 2.1.1 and 2.1.3
-  /// have only a branch and no tag.
+  /// The versions by the commit of their tag in `dcos/dcos`. 1.13.10, 2.1.1 and 2.1.3 have only a
+  /// branch.
   private static let releases: [String: String] = [
     "14509fe1e7": "1.7.0", "586c049686": "1.8.0", "c1915a9f9f": "1.8.1",
     "4cfc235259": "1.8.2", "636f8b7228": "1.8.3", "e64024af95": "1.8.4",

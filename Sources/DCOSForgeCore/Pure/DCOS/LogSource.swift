@@ -1,55 +1,48 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Maps the name of a DC/OS component, as the operator types it, to the systemd units whose
-/// journals are read.
+/// A component's name as the operator types it, and the systemd units whose journals it selects.
 package struct LogSource: Hashable, Sendable {
   private enum Kind: Hashable {
     case component(HealthComponent)
     case install, generate, serve
-    /// The source is a single unit, given by its full systemd name.
+    /// A single unit, by its full systemd name.
     case unit(String)
   }
 
   private let kind: Kind
 
-  /// Lists the logs to read on one node.
+  /// The logs to read on one node.
   package struct Units: Hashable, Sendable {
-    /// These are the names of the systemd units whose journals are read, sorted.
+    /// The systemd units, sorted.
     package var units: [String]
-    /// This is the name of a Docker container whose log is read in addition to the units' journals.
+    /// A Docker container whose log is also read.
     package var container: String?
 
     package var all: [String] { units + (container.map { [$0] } ?? []) }
     package var isEmpty: Bool { units.isEmpty && container == nil }
   }
 
-  /// Lists the names of log sources that the operator may type besides unit names, in the order in
-  /// which messages show them.
+  /// The names accepted besides those of units, in the order in which messages show them.
   package static let names =
     HealthComponent.allCases.filter(hasJournal).map(\.rawValue)
     + ["install", "dcos-setup", "generate", "serve"]
 
-  /// Returns true if the component has systemd units. Components such as the VM, its address and
-  /// its disk have none.
   private static func hasJournal(_ component: HealthComponent) -> Bool {
     component.isDCOSService || !component.units(for: .master).isEmpty
   }
 
-  /// These units install DC/OS on a node. Three belong to DC/OS, and `dcosforge-install.service`
-  /// wraps them.
+  /// The units that install DC/OS on a node: three of DC/OS, and the one that wraps them.
   static let installUnits = [
     "dcos-download.service", "dcos-link-env.service", "dcos-setup.service",
     "dcosforge-install.service",
   ]
-  /// This unit generates the installation files on the bootstrap node.
+  /// The unit that generates the installation files on the bootstrap node.
   package static let generateUnit = "dcosforge-generate.service"
   static let servingContainer = "dcosforge-serve"
 
-  /// Parses the name of a log source. The name may be a component, one of ``names``, a DC/OS unit
-  /// with or without its suffix and `dcos-` prefix, or any other unit with its suffix. Throws an
-  /// error of category `configuration` for any other name. The error suggests the closest match and
-  /// lists all valid names.
+  /// Parses one of ``names``, a DC/OS unit with or without its suffix and `dcos-` prefix, or any
+  /// other unit with its suffix.
   package init(_ name: String, _ version: DCOSVersion) throws(ForgeError) {
     if let component = HealthComponent(rawValue: name), Self.hasJournal(component) {
       kind = .component(component)
@@ -80,7 +73,7 @@ package struct LogSource: Hashable, Sendable {
     return [name, "dcos-\(name)"].first { known.contains($0) }.map { $0 + ".service" }
   }
 
-  /// Returns the names of DC/OS's services for all roles, without the `.service` suffix.
+  /// Returns DC/OS's services for all roles, without the `.service` suffix.
   private static func unitNames(_ version: DCOSVersion) -> [String] {
     let units = NodeRole.allCases.flatMap { services(for: $0, version) }
     return Set(units).sorted().map { String($0.dropLast(".service".count)) }
@@ -103,8 +96,7 @@ package struct LogSource: Hashable, Sendable {
 
   // MARK: units by role
 
-  /// Returns DC/OS's service units for a role, including the services that its timers and sockets
-  /// start.
+  /// Returns a role's services, including those that its timers and sockets start.
   private static func services(for role: NodeRole, _ version: DCOSVersion) -> [String] {
     DCOSUnit.list(for: role, version).map(\.name).filter { $0.hasSuffix(".service") }
   }
@@ -113,14 +105,13 @@ package struct LogSource: Hashable, Sendable {
     DCOSUnit.list(for: role, version).map(\.name)
   }
 
-  /// Returns the logs to read on a node when the operator names no source.
+  /// Returns the logs to read when the operator names no source.
   package static func usual(for role: NodeRole, _ version: DCOSVersion) -> Units {
     role == .bootstrap
       ? Units(units: ["docker.service", generateUnit], container: servingContainer)
       : Units(units: (all(for: role, version) + installUnits).sorted(), container: nil)
   }
 
-  /// Returns the logs to read on a node of this role for the given sources.
   package static func units(
     of sources: [LogSource], for role: NodeRole, _ version: DCOSVersion
   ) -> Units {
@@ -142,8 +133,7 @@ package struct LogSource: Hashable, Sendable {
     }
   }
 
-  /// Returns a DC/OS unit together with the timer or socket of the same name. The result is empty
-  /// if the unit belongs only to other roles.
+  /// Returns a DC/OS unit with its timer or socket, or nothing if it belongs only to other roles.
   private func family(
     of name: String, for role: NodeRole, _ version: DCOSVersion
   ) -> [String] {

@@ -1,10 +1,9 @@
-/// This table classifies the effect of changing each DC/OS parameter, and the first matching row
-/// wins.
+/// The effect of changing each parameter. The first matching row wins.
 ///
-/// The documented changes come from "Modifying DC/OS configuration" on the "Patching" page of
-/// DC/OS's documentation. The rest is derived from `gen/dcos-config.yaml`, `gen/cloud-config.yaml`
-/// and `gen/dcos-services.yaml` at the tags 1.11.2, 1.13.9 and 2.2.1 of `dcos/dcos`, and from the
-/// services that read the rendered files.
+/// The documented changes come from "Modifying DC/OS configuration" on DC/OS's "Patching" page. The
+/// rest comes from `gen/dcos-config.yaml`, `gen/cloud-config.yaml` and `gen/dcos-services.yaml` at
+/// the tags 1.11.2, 1.13.9 and 2.2.1 of `dcos/dcos`, and from the services that read the rendered
+/// files.
 extension ParameterChange {
   static let rows = documentedRows + riskyRows + networkRows + newNodeRows + forbiddenRows
 

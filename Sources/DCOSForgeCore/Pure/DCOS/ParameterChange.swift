@@ -1,32 +1,26 @@
-/// Classifies the effect of changing a DC/OS parameter on a running cluster. Any change restarts
-/// all DC/OS services on every node, because the whole configuration is shipped in one package.
+/// The effect of changing a DC/OS parameter on a running cluster. Any change restarts all DC/OS
+/// services on every node, because the whole configuration is shipped in one package.
 package enum ParameterChange: Hashable, Sendable {
-  /// DC/OS documents that the parameter can be changed on a running cluster.
+  /// A change that DC/OS documents.
   case documented
-  /// The change takes effect on a running cluster, but DC/OS does not document it, so it requires
-  /// `--accept-risk`. The associated value states the risk in one clause.
+  /// An undocumented change that requires `--accept-risk`, with its risk in one clause.
   case risky(String)
-  /// Running nodes keep the old value, and only new nodes get the new one. The associated value
-  /// gives the reason.
+  /// A change that only new nodes get, with the reason.
   case newNodesOnly(String)
-  /// The parameter cannot be changed on a running cluster. The associated value says what would
-  /// break.
+  /// An impossible change, with what it would break.
   case forbidden(String)
 
-  /// Classifies a change to a parameter, or to a file such as `genconf/ip-detect`. For a change of
-  /// the DC/OS version, see ``UpgradePaths``.
+  /// Classifies a parameter or a file such as `genconf/ip-detect`. For versions, see
+  /// ``UpgradePaths``.
   package static func of(_ parameter: String) -> ParameterChange {
     rows.first { $0.covers(parameter) }?.change ?? unknown
   }
 
-  /// This classification applies to any DC/OS parameter that dcosforge's table of parameters does
-  /// not list.
   static let unknown = ParameterChange.risky("dcosforge does not know which component reads it")
 
-  /// Lists DC/OS parameters for which a change has the same effect on a running cluster.
   struct Row: Sendable {
     let change: ParameterChange
-    /// A name that ends in `*` matches every parameter with that prefix.
+    /// The parameters. A name that ends in `*` matches every one with that prefix.
     let names: [String]
 
     init(_ change: ParameterChange, _ names: String...) {

@@ -1,10 +1,8 @@
 package import ForgeModel
 
-/// Provides the URLs and known checksums of the open-source DC/OS installers that the vendor
-/// published.
+/// The URLs and known checksums of the open-source installers that the vendor published.
 package enum PublishedInstaller {
-  /// This server published the installers. It has not been verified to still respond, and the
-  /// vendor shut down its package catalog in 2023.
+  /// The vendor's server, not verified to still respond. Its package catalog was shut down in 2023.
   package static let host = "downloads.dcos.io"
 
   private static let prefix = "https://\(host)/dcos/stable/"
@@ -12,15 +10,14 @@ package enum PublishedInstaller {
 
   package static func url(of version: DCOSVersion) -> String { "\(prefix)\(version)\(suffix)" }
 
-  /// Returns the DC/OS version in one of the vendor's installer URLs, or nil for any other URL.
+  /// Returns the DC/OS version in one of the vendor's installer URLs.
   package static func release(at url: String) -> DCOSVersion? {
     guard url.hasPrefix(prefix), url.hasSuffix(suffix) else { return nil }
     return DCOSVersion(String(url.dropFirst(prefix.count).dropLast(suffix.count)))
   }
 
-  /// Returns a warning if the checksum belongs to the installer of a different DC/OS version. A
-  /// mismatch is never an error, because the table of checksums has not been verified against the
-  /// actual files.
+  /// Returns a warning if the checksum is that of another version's installer. It is never an
+  /// error, because the table has not been verified against the actual files.
   package static func mismatch(_ sum: SHA256Sum, _ version: DCOSVersion) -> String? {
     guard let release = releases[sum.description], release != version.description else {
       return nil

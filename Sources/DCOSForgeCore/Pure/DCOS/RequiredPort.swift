@@ -1,27 +1,25 @@
 package import ForgeModel
 
-/// Describes a port that must be free on a node because a DC/OS component listens on it.
+/// A port that must be free on a node because a DC/OS component listens on it.
 ///
-/// The ports come from the lists in `gen/build_deploy/bash.py` of each release, plus those on
-/// DC/OS's ports page that the installer's preflight check omits. That check detects only ports
-/// whose four hexadecimal digits contain no letter (53, 80, 2181, 9000, 9990), so dcosforge checks
-/// every port itself.
+/// The ports come from `gen/build_deploy/bash.py` of each release, and from DC/OS's ports page. The
+/// installer's preflight detects only ports whose four hexadecimal digits contain no letter (53,
+/// 80, 2181, 9000, 9990), so dcosforge checks every port itself.
 package struct RequiredPort: Hashable, Sendable {
-  /// The raw values are the protocol names that `ss` prints.
+  /// A protocol, named as `ss` prints it.
   package enum Transport: String, CaseIterable, Sendable {
     case tcp
     case udp
   }
 
   package var number: Int
-  /// This is the name that the DC/OS installer uses for the component that needs the port.
+  /// The installer's name for the component that needs the port.
   package var component: String
-  /// A listener on any of these protocols conflicts with DC/OS.
+  /// The protocols on which a listener conflicts with DC/OS.
   package var transports: [Transport]
-  /// This is true if the DC/OS installer's own preflight check lists the port.
+  /// Whether the installer's preflight lists the port.
   package var isListed: Bool
 
-  /// Creates a port that the installer's preflight check lists.
   init(_ number: Int, _ component: String) {
     self.number = number
     self.component = component
@@ -29,7 +27,6 @@ package struct RequiredPort: Hashable, Sendable {
     self.isListed = true
   }
 
-  /// Creates a port that DC/OS uses but the installer's preflight check does not list.
   init(unlisted number: Int, _ component: String, _ transport: Transport = .tcp) {
     self.number = number
     self.component = component
@@ -37,7 +34,6 @@ package struct RequiredPort: Hashable, Sendable {
     self.isListed = false
   }
 
-  /// Returns the ports that a role needs, sorted by number. The bootstrap node needs none.
   package static func list(for role: NodeRole, _ version: DCOSVersion) -> [RequiredPort] {
     let ports =
       switch role {

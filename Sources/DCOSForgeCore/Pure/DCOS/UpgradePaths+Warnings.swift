@@ -1,8 +1,7 @@
 package import ForgeModel
 
 extension UpgradePaths {
-  /// Returns the known problems and behavior changes of an upgrade between two versions. Each
-  /// warning is one sentence that includes the remedy.
+  /// Returns an upgrade's known problems and behavior changes, each as a sentence with its remedy.
   package static func warnings(from: DCOSVersion, to: DCOSVersion) -> [String] {
     guard from <= to else {
       return [
@@ -18,16 +17,14 @@ extension UpgradePaths {
     return faults.map(\.text) + changes.map(\.text)
   }
 
-  /// Describes a known problem with upgrading to certain versions.
   private struct KnownProblem: Sendable {
-    /// This is the oldest DC/OS version from which an upgrade has the problem.
+    /// The oldest version from which an upgrade has the problem.
     var source = DCOSVersion(1, 11, 0)
     var targets: [ClosedRange<DCOSVersion>]
     var text: String
   }
 
-  /// These known upgrade problems come from DC/OS's release notes. Each version range ends before
-  /// the version that the notes list as fixed.
+  /// The problems from DC/OS's release notes. Each range ends before the version listed as fixed.
   private static let faults = [
     KnownProblem(
       targets: [DCOSVersion(1, 13, 0)...DCOSVersion(1, 13, 0)],
@@ -62,9 +59,8 @@ extension UpgradePaths {
       text: "the DC/OS maintainers advise against 2.2.0: use 2.2.1"),
   ]
 
-  /// Lists the behavior changes that each minor version introduces with its first release. The
-  /// sources are the release notes, `gen/dcos-config.yaml` and the packages at the tags of
-  /// `dcos/dcos`.
+  /// The behavior changes of each minor version, from the release notes, `gen/dcos-config.yaml` and
+  /// the packages at the tags of `dcos/dcos`.
   private static let changes: [(release: DCOSVersion, text: String)] = [
     (
       DCOSVersion(1, 12, 0),

@@ -1,18 +1,15 @@
 package import ForgeModel
 
-/// Encodes the upgrade paths that DC/OS's documentation supports. The DC/OS installer and its
-/// upgrade script do not enforce these paths. They only compare the installed version with the
-/// version that they were generated for.
+/// The upgrade paths that DC/OS's documentation supports. The installer and its upgrade script do
+/// not enforce them, but only compare the installed version with the one they were generated for.
 package enum UpgradePaths {
-  /// Represents one upgrade table in DC/OS's documentation. Each cell maps a patch number of the
-  /// old minor version to the allowed patch numbers of the new one.
+  /// A documented table that maps each old patch number to the allowed ones of the new version.
   private struct Table: Sendable {
     let from: DCOSVersion
     let to: DCOSVersion
     let cells: [Int: ClosedRange<Int>]
 
-    /// Creates the table of documented upgrades between two minor DC/OS versions, each given as its
-    /// `.0` release.
+    /// Creates the table between two minor versions, each given as its `.0` release.
     init(_ from: DCOSVersion, _ to: DCOSVersion, _ cells: [Int: ClosedRange<Int>]) {
       self.from = from
       self.to = to
@@ -32,14 +29,13 @@ package enum UpgradePaths {
   private static let v2_1 = DCOSVersion(2, 1, 0)
   private static let v2_2 = DCOSVersion(2, 2, 0)
 
-  /// The upgrade tables in DC/OS's documentation omit this version, so it is never a valid upgrade
-  /// target, even where a range of patch numbers includes it.
+  /// The version that the documented tables omit, which is no valid target even within a range.
   private static let omittedRelease = DCOSVersion(1, 13, 8)
 
-  /// These tables come from "Upgrading" and "Patching" in the newest documentation of each minor
-  /// version (`mesosphere/dcos-docs-site`, `installing/production`). Where a "Patching" table is
-  /// incomplete, the page's first sentence applies: "from any current release to the next". This is
-  /// the case for 1.13.8, for 2.1.1 and later, and for 2.2, which has no table.
+  /// The tables from "Upgrading" and "Patching" in each minor version's newest documentation
+  /// (`mesosphere/dcos-docs-site`, `installing/production`). Where "Patching" is incomplete
+  /// (1.13.8, 2.1.1 and later, and 2.2, which has no table), its first sentence applies: "from any
+  /// current release to the next".
   private static let tables = [
     Table(
       v1_11, v1_11,
@@ -78,22 +74,19 @@ package enum UpgradePaths {
     Table(v2_2, v2_2, [0: 1...1]),
   ]
 
-  /// Returns true if DC/OS documents a direct upgrade between the two versions. Staying on the same
-  /// version is a configuration change, which is always documented. A downgrade is never
-  /// documented.
+  /// Returns whether DC/OS documents a direct upgrade. Keeping the version is a configuration
+  /// change, which is always documented. A downgrade never is.
   package static func isDocumented(from: DCOSVersion, to: DCOSVersion) -> Bool {
     from == to || to != omittedRelease && tables.contains { $0.allowsUpgrade(from, to) }
   }
 
-  /// Lists every release in order of preference as an intermediate upgrade step. Older minor
-  /// versions come first, because they introduce fewer changes to a cluster that only passes
-  /// through them. Within a minor version, the newest patch comes first.
+  /// Every release, in order of preference as an intermediate step. Older minor versions come
+  /// first, because they change less in a cluster that only passes through them.
   static let releases = DCOSVersion.newest.flatMap { newest in
     (0...newest.patch).reversed().map { DCOSVersion(newest.major, newest.minor, $0) }
   }
 
-  /// Returns the versions between `from` and `to` that an upgrade should skip, oldest first. The
-  /// source for each version is its release notes, or those of the release after it.
+  /// Returns the versions in between that their release notes, or the next ones, advise skipping.
   package static func avoided(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion] {
     [
       DCOSVersion(1, 13, 0), omittedRelease, DCOSVersion(2, 0, 0), DCOSVersion(2, 0, 3),
@@ -101,8 +94,7 @@ package enum UpgradePaths {
     ].filter { $0 > from && $0 < to }
   }
 
-  /// Returns the shortest documented upgrade path, including both ends, or nil if there is none.
-  /// The path contains no version that should be avoided.
+  /// Returns the shortest documented path, including both ends, without the versions to avoid.
   package static func path(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion]? {
     let avoided = avoided(from: from, to: to)
     var paths = [[from]]
@@ -120,8 +112,8 @@ package enum UpgradePaths {
     return nil
   }
 
-  /// Returns the reason why an upgrade to `to` is always refused, or nil if it is not. The sources
-  /// are the warnings at the top of the release notes of 1.13.8, 2.0.3 and 2.1.0 to 2.1.3.
+  /// Returns why an upgrade is always refused, from the warnings at the top of the release notes of
+  /// 1.13.8, 2.0.3 and 2.1.0 to 2.1.3.
   package static func refusal(from: DCOSVersion, to: DCOSVersion) -> String? {
     guard from != to else { return nil }
     switch (to.major, to.minor, to.patch) {

@@ -1,18 +1,17 @@
-/// Lists the DC/OS vendor's hosts from which packages and apps download files.
+/// A host of the DC/OS vendor from which packages and apps download files.
 package enum VendorHost: String, CaseIterable, Sendable {
   case downloads = "downloads.mesosphere.com"
-  /// This host is the default package repository of Cosmos, DC/OS's package manager.
+  /// The default repository of Cosmos, DC/OS's package manager.
   case catalog = "universe.mesosphere.com"
   case formerDownloads = "downloads.mesosphere.io"
   case releases = "downloads.dcos.io"
 
-  /// This is true if the vendor confirmed that the server is shut down. The other servers are
-  /// probably gone too. In d2iq-archive/universe#2638, users report the download and catalog
-  /// servers as down, and the vendor confirms it on 2023-08-08.
+  /// Whether the vendor confirmed the shutdown (d2iq-archive/universe#2638, 2023-08-08). The other
+  /// servers are probably gone too.
   package var isKnownGone: Bool { self == .downloads || self == .catalog }
 
-  /// Returns the vendor hosts that appear in a URL or command line, with or without a scheme. A
-  /// hostname inside a URL's path is ignored, because mirrors keep the original name there.
+  /// Returns the vendor hosts in a URL or command line, with or without a scheme. A hostname inside
+  /// a URL's path is ignored, because mirrors keep the original name there.
   package static func named(in text: String) -> [VendorHost] {
     let slash = UInt8(ascii: "/")
     let words = text.lowercased().utf8.split { !wordBytes.contains($0) }

@@ -1,10 +1,9 @@
 import ForgeModel
 
-/// Locates the address detection scripts, such as `ip-detect`, that a DC/OS config.yaml refers to.
-/// This follows `calculate_ip_detect_contents` and the related functions in `gen/calc.py`.
+/// The address detection scripts, such as `ip-detect`, that a config.yaml refers to. The lookup
+/// follows `calculate_ip_detect_contents` and related functions in `gen/calc.py`.
 package struct DetectScripts {
-  /// Pairs each parameter that gives a script's path with the parameter that gives the script's
-  /// text instead.
+  /// The parameter for each script's path, and the one that gives its text instead.
   static let parameters = [
     (path: "ip_detect_filename", text: "ip_detect_contents"),
     (path: "ip_detect_public_filename", text: "ip_detect_public_contents"),
@@ -15,8 +14,7 @@ package struct DetectScripts {
 
   init(given: [String: String]) { self.given = given }
 
-  /// Parses a config.yaml. If the file is invalid, only the default script `genconf/ip-detect` is
-  /// assumed.
+  /// Parses a config.yaml. If it is invalid, only the default `genconf/ip-detect` is assumed.
   package init(_ config: [UInt8]) {
     guard case .dictionary(let pairs)? = Self.value(of: config) else {
       self.init(given: [:])
@@ -25,13 +23,12 @@ package struct DetectScripts {
     self.init(given: GenconfTexts(pairs).texts)
   }
 
-  /// Parses YAML by the rules of DC/OS 2.2, which accepts everything that earlier versions accept.
+  /// Parses YAML as DC/OS 2.2 does, which accepts everything that earlier versions accept.
   static func value(of text: [UInt8]) -> PythonValue? {
     try? PythonYAML.load(text, file: "", version: DCOSVersion(2, 2, 0)).value
   }
 
-  /// Returns each script path that DC/OS would read, exactly as written, with the parameter that
-  /// sets it.
+  /// The script paths that DC/OS would read, exactly as written, with their parameters.
   var paths: [(parameter: String, path: String)] {
     Self.parameters.compactMap { path, text in
       let usual = path == "ip_detect_filename" ? GenconfContents.defaultScript : ""
@@ -40,13 +37,13 @@ package struct DetectScripts {
     }
   }
 
-  /// Returns the script paths that are inside `genconf/`, relative to that directory.
+  /// The script paths inside `genconf/`, relative to that directory.
   package var fileNames: [String] {
     paths.map { GenconfContents.normalized($0.path) }.filter { $0.hasPrefix("genconf/") }
       .map { String($0.dropFirst("genconf/".count)) }
   }
 
-  /// Returns the script that the nodes receive as `detect_ip`, or nil if it is missing.
+  /// Returns the script that the nodes receive as `detect_ip`.
   package func ipDetect(among contents: GenconfContents) -> String? {
     if let text = given["ip_detect_contents"] {
       guard case .string(let script)? = Self.value(of: Array(text.utf8)) else { return text }

@@ -1,20 +1,15 @@
 import ForgeConfiguration
 package import ForgeModel
 
-/// Validates a genconf directory before anything is created, combining DC/OS's own checks with
-/// those of dcosforge.
+/// A genconf directory validated by DC/OS's checks and dcosforge's, before anything is created.
 package struct EvaluatedGenconf: Sendable {
-  /// This is the result of validating the DC/OS configuration. Its findings point into the file as
-  /// the operator wrote it, before dcosforge added any parameters.
+  /// The result, whose findings point into the file as the operator wrote it.
   package let evaluation: GenconfEvaluation
-  /// This is the configuration that the installer receives, including the parameters that dcosforge
-  /// adds. It is nil if the directory was validated without a cluster.
+  /// The configuration that the installer receives, or nil if validated without a cluster.
   package let filled: FilledGenconf?
 
-  /// Validates the genconf directory of a planned cluster, after adding the parameters that follow
-  /// from the cluster file, such as `master_list`. `config` and `file` are the operator's
-  /// configuration and its file name, and `contents` are the files next to it. `installed` is the
-  /// DC/OS version that the nodes run before an upgrade.
+  /// Validates the directory after adding the parameters that follow from the cluster file.
+  /// `contents` are the files next to `config`, and `installed` is the version before an upgrade.
   package init(
     config: [UInt8], file: String, contents: GenconfContents, for cluster: ClusterSpec,
     installed: DCOSVersion? = nil, silenced: Set<String> = []
@@ -28,7 +23,6 @@ package struct EvaluatedGenconf: Sendable {
     self.filled = filled
   }
 
-  /// Validates a genconf directory for a DC/OS version, without a cluster.
   package init(
     config: [UInt8], file: String, contents: GenconfContents, version: DCOSVersion,
     installed: DCOSVersion? = nil, silenced: Set<String> = []
@@ -39,8 +33,7 @@ package struct EvaluatedGenconf: Sendable {
     filled = nil
   }
 
-  /// Returns the findings with the source lines of the operator's file. A finding from DC/OS's own
-  /// validation says so in its message.
+  /// Returns the findings with their source lines, marking those of DC/OS's own validation.
   package func findings(of config: [UInt8], _ version: DCOSVersion) -> [Finding] {
     SourceText(config).quote(
       in: evaluation.findings.map { finding in
@@ -54,8 +47,8 @@ package struct EvaluatedGenconf: Sendable {
 }
 
 extension GenconfEvaluation {
-  /// Returns the evaluation with the file's secrets removed from its messages. It also adds a hint
-  /// if an invisible character explains a YAML error.
+  /// Returns the evaluation without secrets, and with a hint if an invisible character broke the
+  /// YAML.
   fileprivate func redacted(of config: [UInt8]) -> GenconfEvaluation {
     let source = SourceText(config)
     let secrets = source.secrets(for: findings.compactMap(\.position))

@@ -1,27 +1,23 @@
 package import ForgeConfiguration
 package import ForgeModel
 
-/// Completes DC/OS's config.yaml with the parameters that the cluster file implies. Parameters that
-/// the operator has set are never replaced.
+/// DC/OS's config.yaml, completed with the parameters that the cluster file implies. Those that the
+/// operator has set are never replaced.
 package struct FilledGenconf: Sendable {
-  /// Represents one parameter of the completed configuration.
   package struct Entry: Sendable {
     package var name: String
     package var value: YAMLNode
-    /// This text tells the operator where the value comes from.
+    /// The source of the value, as shown to the operator.
     package var origin: String
   }
 
-  /// These are the parameters: first the operator's in file order, then those that dcosforge added,
-  /// sorted by name. The list is empty if the file cannot be parsed, in which case the installer
-  /// receives the file unchanged.
+  /// The operator's parameters in file order, then the added ones by name. There are none if the
+  /// file cannot be parsed, in which case the installer receives it unchanged.
   package let entries: [Entry]
-  /// This is the file that the installer receives. It is identical to the input if nothing had to
-  /// be added.
+  /// The file that the installer receives, which is the input if nothing had to be added.
   package let config: [UInt8]
 
-  /// Completes a configuration for a cluster. `file` is the file name to show in each entry's
-  /// origin.
+  /// Completes a configuration. `file` is the name to show in each entry's origin.
   package init(config: [UInt8], file: String, cluster: ClusterSpec) {
     let version = cluster.dcos.version
     guard let document = try? PythonYAML.load(config, file: file, version: version),
@@ -52,19 +48,18 @@ package struct FilledGenconf: Sendable {
     document.keys[name] ?? SourcePosition(file: "", line: 0, column: 0)
   }
 
-  /// Returns the configuration with a comment that gives the origin of each value.
+  /// The configuration with a comment that gives the origin of each value.
   package var annotated: String {
     Self.text(entries) { "# \($0.origin)\n" } ?? String(decoding: config, as: UTF8.self)
   }
 
-  /// Returns the parameters that dcosforge derived from the cluster file, as YAML lines that can be
-  /// appended to the operator's config.yaml.
+  /// The added parameters, as YAML lines that can be appended to the operator's config.yaml.
   package var additions: [UInt8] {
     let implied = entries.filter { $0.value.position.line == 0 }
     return Array(("\n" + (Self.text(implied) { _ in nil } ?? "")).utf8)
   }
 
-  /// Serializes the entries as YAML, or returns nil if a value cannot be represented.
+  /// Returns the entries as YAML, or nil if a value cannot be represented.
   static func text(_ entries: [Entry], _ comment: (Entry) -> String?) -> String? {
     var text = ""
     for entry in entries {

@@ -1,15 +1,13 @@
 import ForgeModel
 import ForgeSupport
 
-/// Models the files next to config.yaml as the DC/OS installer sees them in its working directory.
+/// The files next to config.yaml, as the DC/OS installer sees them.
 package struct GenconfContents: Sendable {
-  /// The keys are paths relative to the installer's working directory, such as `genconf/ip-detect`.
+  /// The files by path from the installer's working directory, such as `genconf/ip-detect`.
   package var contents: [String: [UInt8]]
-  /// This is true if the directory of custom check programs, `genconf/check_bins`, contains a
-  /// subdirectory.
+  /// Whether `genconf/check_bins` contains a subdirectory.
   package var checkDirectoryHasSubdirectory: Bool
-  /// This is true if the private key for DC/OS's SSH installer exists, is unencrypted, and is not
-  /// accessible to other users.
+  /// Whether the SSH installer's private key exists, unencrypted and inaccessible to other users.
   package var hasUsableKey: Bool
 
   package init(
@@ -21,20 +19,18 @@ package struct GenconfContents: Sendable {
     self.hasUsableKey = hasUsableKey
   }
 
-  /// Describes what DC/OS's installer finds when it opens a path, such as a text file, a directory
-  /// or nothing.
+  /// The result of the installer's opening a path.
   enum Finding: Hashable {
     case missing
     case directory
     case text
     case undecodable
-    /// The path contains a non-ASCII or NUL character, which makes Python's file functions raise an
+    /// A path with a non-ASCII or NUL character, on which Python's file functions raise an
     /// exception.
     case impossible
   }
 
-  /// Looks up a path as the installer would. Relative paths start at `/`, where the installer's
-  /// container has the `genconf` directory.
+  /// Looks up a path as the installer would, from `/`, where its container has `genconf`.
   func find(_ path: String) -> Finding {
     guard path.unicodeScalars.allSatisfy({ $0.isASCII && $0 != "\0" }) else { return .impossible }
     guard !path.isEmpty else { return .missing }
@@ -48,12 +44,12 @@ package struct GenconfContents: Sendable {
     return isDirectory ? .directory : .missing
   }
 
-  /// Returns the canonical form of a path, such as `genconf/ip-detect` for `/genconf/./ip-detect`.
+  /// Returns a path's canonical form, such as `genconf/ip-detect` for `/genconf/./ip-detect`.
   static func normalized(_ path: String) -> String {
     String(("/" + path).normalizedPath.dropFirst())
   }
 
-  /// Returns a file's contents as Python's text mode reads them, with CR LF and CR converted to LF.
+  /// Returns a file's contents as Python's text mode reads them, with LF for CR LF and CR.
   func text(at path: String) -> [UInt8]? {
     guard let bytes = contents[Self.normalized(path)] else { return nil }
     guard bytes.contains(0x0D) else { return bytes }
@@ -64,17 +60,15 @@ package struct GenconfContents: Sendable {
     String(validating: bytes, as: UTF8.self) != nil
   }
 
-  /// Returns the advice for a file that config.yaml names but that does not exist. Removing the
-  /// parameter is not suggested for `genconf/ip-detect`, which DC/OS needs in any case.
+  /// Returns the advice for a missing file. DC/OS needs `genconf/ip-detect` even without its key.
   static func fix(of path: String) -> String {
     path == defaultScript ? "add the file" : "add the file or remove the key"
   }
 
-  /// DC/OS reads the script from this path if `ip_detect_filename` is not set.
+  /// The path that DC/OS reads if `ip_detect_filename` is not set.
   static let defaultScript = "genconf/ip-detect"
 
-  /// Throws an error that predicts a crash of DC/OS's installer, unless the path is a readable
-  /// UTF-8 file.
+  /// Throws the installer's predicted crash, unless the path is a readable UTF-8 file.
   func requireText(_ path: String) throws(GenconfError) {
     switch find(path) {
     case .text: return

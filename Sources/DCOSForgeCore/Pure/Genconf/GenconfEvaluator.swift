@@ -1,19 +1,18 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Predicts how a DC/OS version would validate a config.yaml, without running the installer. It
+/// A prediction of how a DC/OS version validates a config.yaml, without running the installer. It
 /// follows `dcos_installer/config.py`, `gen/__init__.py`, `gen/internals.py` and `gen/calc.py` at
 /// the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 package struct GenconfEvaluator: Sendable {
   package let version: DCOSVersion
-  /// This is the DC/OS version that the nodes run before an upgrade.
+  /// The version that the nodes run before an upgrade.
   private let installed: DCOSVersion?
   private let parameters: [GenconfParameter]
   private let known: Set<String>
 
-  /// Creates an evaluator for a DC/OS version. `installed` is the version that the nodes run before
-  /// an upgrade. If it is given, the evaluator also reports the parameters that `installed` reads
-  /// and `version` ignores.
+  /// Creates an evaluator that also reports the parameters that `installed` reads and `version`
+  /// ignores.
   package init(version: DCOSVersion, installed: DCOSVersion? = nil) {
     self.version = version
     self.installed = installed
@@ -21,14 +20,9 @@ package struct GenconfEvaluator: Sendable {
     self.known = Set(parameters.map(\.name))
   }
 
-  /// Validates a configuration, and returns DC/OS's verdict together with dcosforge's own findings.
-  ///
-  /// - `config` contains the bytes of `genconf/config.yaml`, and `file` is its name in source
-  ///   positions.
-  /// - `isSSH` also applies the rules of DC/OS's SSH installer, which was removed in 2.0.
-  /// - `cluster`, if given, is compared with the configuration.
-  /// - `silenced` lists the IDs of dcosforge's own findings to omit.
-  /// - `written` is the file that source positions refer to, if it differs from `config`.
+  /// Returns DC/OS's verdict and dcosforge's own findings, except those with `silenced` IDs.
+  /// `isSSH` adds the rules of DC/OS's SSH installer, which was removed in 2.0. Source positions
+  /// name `file`, and refer to `written` if that differs from `config`.
   package func evaluate(
     config: [UInt8], file: String, files: GenconfContents, isSSH: Bool = false,
     cluster: ClusterSpec? = nil, silenced: Set<String> = [], written: [UInt8]? = nil
@@ -154,8 +148,7 @@ package struct GenconfEvaluator: Sendable {
       fix: advice.isEmpty ? parameter?.meaning ?? "" : advice, source: .dcos)
   }
 
-  /// Converts a predicted DC/OS validation error into a finding, attributed to the key that the
-  /// operator writes in the file.
+  /// Returns a validation error as a finding on the key that the operator writes in the file.
   private func finding(
     _ report: GenconfResolver.Report, of name: String, _ causes: GenconfCauses
   ) -> GenconfFinding {
@@ -173,16 +166,13 @@ package struct GenconfEvaluator: Sendable {
   }
 }
 
-/// Converts each value in config.yaml to a string as DC/OS's installer does, and records the values
-/// that cannot be converted.
+/// The values of config.yaml, converted to strings as DC/OS's installer does.
 struct GenconfTexts {
-  /// Maps the name of each `config.yaml` parameter to its value, converted to a string. A parameter
-  /// may be missing if any value failed to convert.
+  /// The values by name. A parameter may be missing if any value failed to convert.
   private(set) var texts: [String: String] = [:]
-  /// Lists every top-level key of `config.yaml` as text, including keys that YAML does not read as
-  /// strings.
+  /// Every top-level key, including those that YAML does not read as strings.
   private(set) var names: [String] = []
-  /// Lists the keys and values that would crash the installer with a traceback.
+  /// The keys and values that would crash the installer with a traceback.
   private(set) var faults: [(key: String, message: String, fix: String)] = []
 
   init(_ pairs: [PythonPair]) {

@@ -1,29 +1,25 @@
 import ForgeModel
 
-/// Resolves parameter values as DC/OS's installer does. It resolves only the parameters that the
-/// templates use with the chosen settings, each at most once, and silently skips those that depend
-/// on a rejected value. This follows `gen/internals.py`, which is identical in all supported
-/// versions.
+/// A resolver of parameters that follows `gen/internals.py`, which all supported versions share. It
+/// resolves only those that the templates use with the chosen settings, each at most once, and
+/// silently skips those that depend on a rejected value.
 struct GenconfResolver {
   struct Outcome {
-    /// Maps each rejected parameter to the error that DC/OS reports for it.
+    /// The error for each rejected parameter.
     var reports: [String: Report] = [:]
-    /// These parameters are required but have no value.
+    /// The required parameters without a value.
     var missing: Set<String> = []
-    /// This is the first error that would crash the installer with a traceback, and the parameter
-    /// that caused it.
+    /// The first error that would crash the installer.
     var crash: (parameter: String, message: String, fix: String)?
-    /// Maps each successfully resolved parameter to its value.
     var values: [String: String] = [:]
   }
 
-  /// Represents one validation error that DC/OS reports for a parameter.
+  /// A validation error that DC/OS reports for a parameter.
   struct Report: Hashable {
     var id: String
     var message: String
-    /// This text says how to fix the error, and is empty if no fix is known.
     var fix: String
-    /// If the error is a conflict between values, this lists all the parameters involved.
+    /// The parameters involved, if the error is a conflict between values.
     var shared: [String] = []
   }
 
@@ -39,7 +35,7 @@ struct GenconfResolver {
   private let parameters: [String: GenconfParameter]
   private var states: [String: State] = [:]
   private var outcome = Outcome()
-  /// The file sets these parameters although DC/OS does not allow setting them.
+  /// The parameters that the file sets although DC/OS does not allow it.
   private var fixedNames: Set<String> = []
 
   init(
@@ -53,7 +49,6 @@ struct GenconfResolver {
     self.isSSH = isSSH
   }
 
-  /// Resolves every parameter in use, then checks the rules that involve several parameters.
   mutating func resolve() -> Outcome {
     do throws(GenconfError) {
       for name in parameters.keys.sorted() {
@@ -92,8 +87,7 @@ struct GenconfResolver {
     return true
   }
 
-  /// Resolves a parameter unless that was already done, and records either its value or its
-  /// failure. Throws only if the installer would crash.
+  /// Records a parameter's value or failure. Throws only if the installer would crash.
   private mutating func resolveIfNeeded(_ name: String) throws(GenconfError) {
     guard states[name] == nil else { return }
     do throws(GenconfError) {

@@ -1,15 +1,12 @@
 package import ForgeModel
 
-/// Represents the DC/OS versions in which a parameter or rule applies. DC/OS maintained several
-/// branches at once, so a change could arrive in 1.11.9 and 1.12.2 but be absent from 1.12.0. A
-/// span therefore has one first version per branch, and it includes all branches after the last one
-/// listed.
+/// The DC/OS versions in which a parameter or rule applies. DC/OS maintained several branches at
+/// once, so a change could be in 1.11.9 and 1.12.2 but not in 1.12.0. A span thus has one first
+/// version per branch, and includes all branches after the last one listed.
 package struct GenconfSpan: Hashable, Sendable, CustomStringConvertible {
-  /// Lists the first version of the span on each branch, in ascending order. If it is empty, the
-  /// span starts at the oldest supported version.
+  /// The first version on each branch, ascending. Empty means the oldest supported version.
   package let firsts: [DCOSVersion]
-  /// Lists, for each DC/OS release branch, the first version that is no longer in the span, in
-  /// ascending order. If the list is empty, the span has no end.
+  /// The first version past the span on each branch, ascending. Empty means that it has no end.
   package let ends: [DCOSVersion]
 
   package init(from firsts: [DCOSVersion] = [], to ends: [DCOSVersion] = []) {
@@ -24,7 +21,7 @@ package struct GenconfSpan: Hashable, Sendable, CustomStringConvertible {
       && !Self.isReached(ends, by: version, whenEmpty: false)
   }
 
-  /// Describes the span in words, such as `1.11.9, 1.12.2 and later`.
+  /// The span in words, such as `1.11.9, 1.12.2 and later`.
   package var description: String {
     let first = firsts.map(\.description).joined(separator: ", ")
     let end = ends.map(\.description).joined(separator: ", ")
@@ -49,11 +46,9 @@ package struct GenconfSpan: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension GenconfSpan {
-  /// Returns the span of all versions that precede the start of the given span.
   static func before(_ ends: GenconfSpan) -> GenconfSpan { GenconfSpan(to: ends.firsts) }
 
-  /// Returns the DC/OS versions from the first one in this span up to, but not including, the first
-  /// one in `other`.
+  /// Returns the span up to, but not including, the start of `other`.
   func until(_ other: GenconfSpan) -> GenconfSpan { GenconfSpan(from: firsts, to: other.firsts) }
 
   static let v1_11_2 = GenconfSpan(from: [DCOSVersion(1, 11, 2)])
@@ -68,17 +63,16 @@ extension GenconfSpan {
   static let v1_13 = GenconfSpan(from: [DCOSVersion(1, 13, 0)])
   static let v2_0 = GenconfSpan(from: [DCOSVersion(2, 0, 0)])
   static let v2_1 = GenconfSpan(from: [DCOSVersion(2, 1, 0)])
-  /// The `calico_enabled` parameter was introduced in the patch release 2.1.1.
+  /// The versions with `calico_enabled`.
   static let calicoSwitch = GenconfSpan(from: [DCOSVersion(2, 1, 1)])
   static let v2_2 = GenconfSpan(from: [DCOSVersion(2, 2, 0)])
-  /// Starting with 1.11.9 and 1.12.2, DC/OS has `dcos_overlay_network_json` and the parameters for
-  /// the Mesos log files.
+  /// The versions with `dcos_overlay_network_json` and the parameters for the Mesos log files.
   static let backported9 = GenconfSpan(from: [DCOSVersion(1, 11, 9), DCOSVersion(1, 12, 2)])
-  /// Starting with these versions, the AWS and Azure secret keys have an empty default value.
+  /// The versions in which the AWS and Azure secret keys default to empty.
   static let backported11 = GenconfSpan(from: [DCOSVersion(1, 11, 11), DCOSVersion(1, 12, 4)])
-  /// Starting with these versions, DC/OS's SSH installer has a default user.
+  /// The versions whose SSH installer has a default user.
   static let defaultUser = GenconfSpan(from: [DCOSVersion(1, 11, 11), DCOSVersion(1, 12, 3)])
-  /// Starting with these versions, DC/OS's SSH installer does not validate its key file.
+  /// The versions whose SSH installer does not validate its key file.
   static let uncheckedKey = GenconfSpan(
     from: [DCOSVersion(1, 11, 11), DCOSVersion(1, 12, 4), DCOSVersion(1, 13, 1)])
 }

@@ -1,11 +1,10 @@
 import ForgeModel
 
-/// Normalizes DC/OS parameter values so that different YAML spellings compare equal. The installer
-/// converts every value to a string, and lists and mappings to JSON. Therefore `true` equals
+/// The normal form of DC/OS parameter values, in which different YAML spellings are equal. The
+/// installer converts every value to a string, and lists and mappings to JSON, so `true` equals
 /// `'true'`, and a list equals its JSON text.
 package enum ParameterValue {
-  /// Returns the normalized value of each parameter, with the keys of mappings sorted. Returns nil
-  /// if the installer could not parse the file.
+  /// Returns each parameter's normal form, or nil if the installer could not parse the file.
   static func all(in config: [UInt8]) -> [String: String]? {
     guard let document = try? PythonYAML.load(config, file: "", version: .default),
       case .dictionary(let pairs) = document.value
@@ -18,15 +17,13 @@ package enum ParameterValue {
     return values
   }
 
-  /// Returns the normalized value of YAML text whose lines were joined into one, such as `- a - b`
-  /// for a list.
+  /// Returns the normal form of YAML whose lines were joined into one, such as `- a - b`.
   package static func of(spelling: String) -> String? {
     let lines = spelling.hasPrefix("- ") ? "\n" + spelling.replacing(" - ", with: "\n- ") : spelling
     return all(in: Array("value: \(lines)\n".utf8))?["value"]
   }
 
-  /// Returns the common YAML spellings of a value. Each spelling is the list of lines that would
-  /// follow the parameter's key.
+  /// Returns a value's common YAML spellings, each as the lines that would follow its key.
   package static func spellings(of value: String) -> [[String]] {
     let quotes: [(String) -> String] = [
       { $0 }, { "'\($0.replacing("'", with: "''"))'" }, { PythonJSON.dump(.string($0)) ?? $0 },

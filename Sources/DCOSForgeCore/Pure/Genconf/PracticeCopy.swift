@@ -1,24 +1,23 @@
 import ForgeConfiguration
 package import ForgeModel
 
-/// Adapts a cluster's DC/OS configuration for a practice copy, which is a separate cluster of VMs
-/// on which to rehearse upgrades. The copy must never join or contact the original cluster.
+/// A cluster's DC/OS configuration, adapted for a separate cluster on which to rehearse upgrades.
+/// The copy must never join or contact the original.
 package struct PracticeCopy: Sendable {
-  /// Represents a range of addresses that the practice cluster's network must not overlap.
+  /// Addresses that the copy's network must not overlap.
   private struct ReservedRange {
     var name: String
     var span: ClosedRange<UInt32>
   }
 
-  /// Lists, sorted, the real cluster's config.yaml parameters that its practice copy omits.
+  /// The original's parameters that the copy omits, sorted.
   package let omitted: [String]
   private let kept: [FilledGenconf.Entry]
   private let given: [String: String]
   private let reservedRanges: [ReservedRange]
   private let file: String
 
-  /// Parses the config.yaml of the real cluster that is to be copied for practice. Throws an error
-  /// of category `configuration` if it cannot be parsed.
+  /// Parses the original's config.yaml.
   package init(of source: ClusterSpec, config: [UInt8], file: String) throws(ForgeError) {
     let version = source.dcos.version
     guard let document = try? PythonYAML.load(config, file: file, version: version),
@@ -42,12 +41,9 @@ package struct PracticeCopy: Sendable {
 
   // MARK: parameters
 
-  /// The practice copy of a cluster omits these parameters, and those that start with one of
-  /// ``clusterSpecificPrefixes``, because they would tie the copy to the original cluster.
-  ///
-  /// They cover the original's identity, nodes, load balancers, shared storage, volumes and address
-  /// detection scripts. For example, masters that share Exhibitor's storage form one ZooKeeper
-  /// ensemble. The sources are `gen/calc.py` and `gen/dcos-config.yaml` of 1.11.13 to 2.2.1.
+  /// The parameters that, like those with ``clusterSpecificPrefixes``, tie a copy to the original.
+  /// For example, masters that share Exhibitor's storage form one ZooKeeper ensemble. The sources
+  /// are `gen/calc.py` and `gen/dcos-config.yaml` of 1.11.13 to 2.2.1.
   private static let clusterSpecificNames: Set<String> = [
     "agent_list", "bootstrap_id", "bootstrap_url", "cluster_name", "enable_mesos_ipv6_discovery",
     "extra_ssh_options", "master_discovery", "master_external_loadbalancer", "master_list",
@@ -58,8 +54,7 @@ package struct PracticeCopy: Sendable {
     "ssh_",
   ]
 
-  /// A new VM cannot reach a DNS server in these ranges, which are the node's loopback, a cloud's
-  /// link-local range and Docker's default bridge.
+  /// The ranges where a new VM reaches no DNS server: loopback, link-local and Docker's bridge.
   private static let unreachable = ["127.0.0.0/8", "169.254.0.0/16", "172.17.0.0/16"]
     .compactMap { IPv4Network($0) }
 
@@ -96,8 +91,7 @@ package struct PracticeCopy: Sendable {
     text.split { !$0.isNumber && $0 != "." }.compactMap { IPv4Address($0) }
   }
 
-  /// Returns the practice cluster's config.yaml, without the parameters that dcosforge fills in
-  /// from that cluster's nodes.
+  /// Returns the copy's config.yaml, without the parameters that dcosforge fills in.
   package func config(for copy: ClusterSpec) throws(ForgeError) -> [UInt8] {
     var entries = kept
     if !entries.contains(where: { $0.name == "resolvers" }) {
@@ -164,8 +158,7 @@ package struct PracticeCopy: Sendable {
     return reservedRanges.first { $0.span.overlaps(wanted) }
   }
 
-  /// Returns a private /24 for the practice cluster that the real cluster does not use. Throws an
-  /// error of category `configuration` if none is free.
+  /// Returns a private /24 that the original does not use.
   package func freeNetwork() throws(ForgeError) -> IPv4Network {
     // Try high subnet numbers for the practice cluster, because the real cluster's site may use
     // more subnets than its nodes reveal, and sites usually allocate from the bottom.
@@ -180,8 +173,7 @@ package struct PracticeCopy: Sendable {
       next: [.external(.changeArguments, "choose one with --cidr")])
   }
 
-  /// Throws an error of category `configuration` if the network proposed for the practice cluster
-  /// overlaps addresses that the real cluster or its configuration uses.
+  /// Throws if the network overlaps addresses that the original or its configuration uses.
   package func check(_ network: IPv4Network) throws(ForgeError) {
     guard let found = reservedRange(in: network) else { return }
     throw ForgeError(

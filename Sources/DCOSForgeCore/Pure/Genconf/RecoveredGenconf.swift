@@ -1,38 +1,32 @@
 import ForgeConfiguration
 package import ForgeModel
 
-/// Reconstructs the `genconf/` directory that a cluster was installed from, using the files on one
-/// of its nodes. The same input always produces the same bytes, which `adopt` relies on.
+/// The `genconf/` directory that a cluster was installed from, rebuilt from a node's files. The
+/// same input always produces the same bytes, which `adopt` relies on.
 package struct RecoveredGenconf: Sendable {
-  /// These are the contents of the reconstructed DC/OS configuration, `genconf/cluster.yaml`,
-  /// including any secrets.
+  /// The contents of `genconf/cluster.yaml`, including any secrets.
   package let config: [UInt8]
-  /// Maps each path in `genconf/` to the contents of a detection script such as `ip-detect`, or of
-  /// a custom check program once that was downloaded from the node.
+  /// The detection scripts, and any check programs once downloaded, by path in `genconf/`.
   package var scripts: [String: [UInt8]]
-  /// These script path parameters were reset to their default, because the original path does not
-  /// name a file directly in `genconf/`.
+  /// The script path parameters that were reset because they named no file directly in `genconf/`.
   package private(set) var movedPaths: Set<String> = []
-  /// Maps the path of each detection script, as the node's DC/OS configuration gives it, to the
-  /// script as DC/OS generated it before any edits on the node.
+  /// The detection scripts as DC/OS generated them, before any edits, by their configured paths.
   package private(set) var originalScripts: [String: [UInt8]] = [:]
-  /// Lists the scripts in `/opt/mesosphere/bin` that were edited on the node and have no source
-  /// file in `genconf/`.
+  /// The scripts in `/opt/mesosphere/bin` that were edited and have no source in `genconf/`.
   package private(set) var editsWithoutFile: [String] = []
-  /// Maps each parameter to its value as a string. DC/OS stores lists and mappings as JSON.
+  /// The parameters as strings. DC/OS stores lists and mappings as JSON.
   package let values: [String: String]
 
-  /// Lists each detect script with the parameter that gives its path, its default file name, and
-  /// its name on a node.
+  /// Each script's path parameter, default file name, and name on a node.
   private static let detectors = [
     (parameter: "ip_detect_filename", usual: "ip-detect", installed: "detect_ip"),
     ("ip_detect_public_filename", "ip-detect-public", "detect_ip_public"),
     ("ip6_detect_filename", "ip6-detect", "detect_ip6"),
   ]
 
-  /// Reconstructs the directory from files read on a node. `files` contains `user.config.full.yaml`
-  /// under the key `config`, DC/OS's generated script parameters under `generated`, and the scripts
-  /// of `/opt/mesosphere/bin` under their names.
+  /// Rebuilds the directory. `files` has `user.config.full.yaml` under `config`, DC/OS's generated
+  /// script parameters under `generated`, and the scripts of `/opt/mesosphere/bin` under their
+  /// names.
   package init(_ files: [String: [UInt8]], of node: String) throws(ForgeError) {
     let reading = YAMLReader().read(files["config"] ?? [], file: "user.config.full.yaml")
     let unreadable = ForgeError(
@@ -73,8 +67,7 @@ package struct RecoveredGenconf: Sendable {
     config = Array(lines.joined().utf8)
   }
 
-  /// Extracts a script from the node's generated parameters. Each entry there is a JSON string that
-  /// contains the `yaml.dump` of a script (`gen/calc.py`).
+  /// Extracts a script from its entry, a JSON string of the script's `yaml.dump` (`gen/calc.py`).
   private static func script(_ parameter: String, in entries: [UInt8]) -> [UInt8]? {
     let key = Array("\"\(parameter)\":".utf8)
     guard let entry = entries.split(separator: 0x0A).first(where: { $0.starts(with: key) }),
@@ -84,16 +77,14 @@ package struct RecoveredGenconf: Sendable {
     return Array(script.utf8)
   }
 
-  /// Returns the addresses in `master_list`. The result is empty unless master discovery is static,
-  /// because DC/OS otherwise ignores that list.
+  /// The addresses in `master_list`, or none if discovery is not static and DC/OS ignores them.
   package var masters: [IPv4Address] {
     let list =
       values["master_discovery", default: "static"] == "static" ? values["master_list"] : ""
     return (list ?? "").split { !"0123456789.".contains($0) }.compactMap(IPv4Address.init)
   }
 
-  /// Returns true if this DC/OS version is certain to use none of the named parameters with this
-  /// configuration.
+  /// Returns whether this version is certain to use none of the parameters with this configuration.
   package func ignores(_ names: [String], in version: DCOSVersion) -> Bool {
     let files = Dictionary(uniqueKeysWithValues: scripts.map { ("genconf/\($0.key)", $0.value) })
     var resolver = GenconfResolver(

@@ -5,27 +5,24 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// Runs an operator's command line on several nodes at once.
+/// A runner of one command line on several nodes at once.
 package struct Execute: Sendable {
   private let connections: NodeConnections
   private let clock: any ForgeClock
   private let atOnce: Int
   private let input: ByteSource?
-  /// This time is added to a command's deadline in an imported cluster, where the SSH login happens
-  /// as part of the command.
+  /// The extra time for a command in an imported cluster, where it includes the SSH login.
   private let loginAllowance: Duration
 
-  /// Represents one line of a node's output.
   package struct Line: Sendable {
     package var node: NodeName
-    /// This is true if the line was printed to standard error.
+    /// Whether the line was printed to standard error.
     package var isError: Bool
-    /// These are the line's raw bytes, without the line terminator.
+    /// The raw bytes, without the line terminator.
     package var bytes: [UInt8]
   }
 
-  /// At most `atOnce` nodes run the command at a time, and each node receives all of `input` on its
-  /// standard input.
+  /// Creates a runner that gives each node all of `input` on its standard input.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, atOnce: Int = .max,
     input: ByteSource? = nil
@@ -40,13 +37,11 @@ package struct Execute: Sendable {
     loginAllowance = connections.connectTimeout * rounds
   }
 
-  /// ``run(_:on:timeout:)`` keeps at most this many bytes of each node's standard output and
-  /// standard error combined. The limit is needed because all results are in memory at once, and
-  /// one byte can take six when it is escaped in JSON.
+  /// The most bytes of each node's output and errors together that ``run(_:on:timeout:)`` keeps.
+  /// All results are in memory at once, and one byte can take six when it is escaped in JSON.
   package static let keptLimit = 1 << 20
 
-  /// Runs the command and collects the first ``keptLimit`` bytes of its output on each node. The
-  /// results are in the same order as `nodes`.
+  /// Runs the command and returns the results in the order of `nodes`.
   package func run(
     _ command: String, on nodes: [NodeSpec], timeout: Duration
   ) async -> [Result<CommandResult, ForgeError>] {
@@ -59,10 +54,9 @@ package struct Execute: Sendable {
     }
   }
 
-  /// Runs the command and passes each line of output to `print` as it arrives. The results are in
-  /// the same order as `nodes`. Each node's lines keep their order, but lines of different nodes
-  /// are interleaved. `print` is called from several tasks concurrently. While it is suspended, the
-  /// node's output is blocked and the timeout keeps running.
+  /// Runs the command, passes each line to `print`, and returns the results in the order of
+  /// `nodes`. Several tasks call `print` concurrently, but each node's lines keep their order.
+  /// While `print` is suspended, the node's output is blocked and the timeout keeps running.
   package func stream(
     _ command: String, on nodes: [NodeSpec], timeout: Duration,
     print: @escaping @Sendable (Line) async -> Void
@@ -85,9 +79,8 @@ package struct Execute: Sendable {
     }
   }
 
-  /// Runs the command on one node and streams its output. An outer deadline ends the call even if
-  /// `output` stops consuming. That deadline is well after the connection's own timeout for the
-  /// command and its remaining output.
+  /// Runs the command on one node, under a deadline that holds even if `output` stops consuming.
+  /// That deadline is well after the connection's own timeout for the command and its output.
   private func streamed(
     _ command: String, on node: NodeSpec, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async -> Void
@@ -110,9 +103,8 @@ package struct Execute: Sendable {
     }
   }
 
-  /// Returns the exit code for the worst of the results. An unreachable node is worse than a
-  /// timeout, and a timeout is worse than a failed command. The command's own exit status is not
-  /// passed through, because it would be mistaken for one of dcosforge's exit codes.
+  /// Returns the exit code for the worst of the results. The command's own exit status is not
+  /// passed through, because it would be mistaken for one of dcosforge's.
   package static func exitStatus(
     of results: [Result<CommandResult.Status, ForgeError>]
   ) -> ExitStatus {
@@ -128,7 +120,6 @@ package struct Execute: Sendable {
   }
 }
 
-/// Collects a command's output up to the size limit, and counts the bytes that are dropped.
 private struct KeptOutput {
   private var output: [UInt8] = []
   private var errors: [UInt8] = []

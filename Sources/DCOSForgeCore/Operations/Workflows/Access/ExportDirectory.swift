@@ -7,11 +7,10 @@ import FoundationEssentials
 import Glibc
 import SystemPackage
 
-/// Writes the files of `export` to a local directory.
+/// The local directory to which `export` writes.
 package struct ExportDirectory: Sendable {
   package let path: String
 
-  /// Throws an error of category `refused` if the directory is not empty, unless `force` is true.
   package init(_ path: String, force: Bool) throws(ForgeError) {
     self.path = path
     guard FileManager.default.fileExists(atPath: path) else { return }
@@ -26,12 +25,10 @@ package struct ExportDirectory: Sendable {
     }
   }
 
-  /// Writes a file for each workload definition, and removes the other JSON files for the same kind
-  /// of workload, such as apps or jobs.
+  /// Writes a file for each workload, and removes the other JSON files of the same kind.
   ///
-  /// If a kind could not be read from the cluster, its files are left alone, because they may be
-  /// the only copy. Each file that is changed or removed is backed up first, and the paths of those
-  /// backups are returned. Throws an error of category `configuration` if a file cannot be written.
+  /// The files of a kind that could not be read from the cluster stay, because they may be the only
+  /// copy. Returns the paths of the backups made of each changed or removed file.
   @discardableResult
   package func write(_ workloads: Workloads) throws(ForgeError) -> [String] {
     var copies: [String] = []

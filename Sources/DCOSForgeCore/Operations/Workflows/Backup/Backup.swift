@@ -7,7 +7,7 @@ package import ForgePlanning
 import ForgeState
 import FoundationEssentials
 
-/// Saves the masters' data in one archive while the cluster runs.
+/// A backup of the masters' data into one archive while the cluster runs.
 package struct Backup: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
@@ -17,9 +17,8 @@ package struct Backup: Sendable {
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
   }
 
-  /// Creates the backup, and returns the verified archive with the names of any files that it
-  /// lacks. If the backup fails on one master, the next master is tried. A database is omitted only
-  /// if no master can provide all databases.
+  /// Returns a new, verified archive and the names of any files that it lacks. The masters are
+  /// tried in turn. A database is omitted only if no master can provide them all.
   package func run(
     to path: String, progress: (String) -> Void = { _ in }
   ) async throws(ForgeError) -> (archive: BackupArchive, missing: String) {

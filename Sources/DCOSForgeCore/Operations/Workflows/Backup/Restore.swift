@@ -7,8 +7,8 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Replaces the data of all masters with the data from a backup. Every run performs the whole
-/// restore, so a run that was killed can simply be repeated.
+/// The replacement of all masters' data with that of a backup. Every run performs the whole
+/// restore, so a run that was killed can be repeated.
 package struct Restore: Sendable {
   private let restoration: Restoration
   private let workflow: Workflow
@@ -23,8 +23,7 @@ package struct Restore: Sendable {
       Request(.restore(restoration)), WantedCluster(spec: spec, keys: keys), context: context)
   }
 
-  /// Runs the restore, including the final health check. Before anything changes, `announce`
-  /// receives one line for each expected change.
+  /// Restores the backup and checks health, after passing the expected changes to `announce`.
   package func run(delegate: some RunDelegate, announce: ([String]) -> Void = { _ in }) async throws
     -> RunReport
   {

@@ -7,24 +7,22 @@ import ForgeNodeProtocol
 package import ForgePlanning
 import ForgeSupport
 
-/// Implements `adopt` for an imported cluster: marks each node as managed by dcosforge, and records
-/// on the node the DC/OS configuration that it runs. That record is made from the node, not from
-/// `genconf/`, so that `plan` shows any edit of those files since the import.
+/// The `adopt` command for an imported cluster. It marks each node as managed and records there the
+/// DC/OS configuration that the node runs. The record comes from the node, not from `genconf/`, so
+/// that `plan` shows any edit since the import.
 package struct AdoptImported: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
   private let connections: NodeConnections
   private let genconf: GenconfFiles?
-  /// This is the text of the DC/OS configuration that the last `import` found on the cluster.
+  /// The text of the DC/OS configuration that the last `import` found.
   package var base: String?
-  /// The reason why the cluster cannot be compared with the last import, although there was one.
+  /// The reason why the cluster cannot be compared with an existing last import.
   package var unreadableImport: ForgeError?
 
   private static let drifted = "was changed outside dcosforge, and the files lack that change"
 
-  /// Creates the `adopt` command for an imported cluster. If `genconf` is nil, the DC/OS
-  /// configuration recorded on a node is never updated to include a change that was made there by
-  /// hand.
+  /// Creates the command. Without `genconf`, a node's record never takes in a change made by hand.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
   ) {
@@ -35,13 +33,11 @@ package struct AdoptImported: Sendable {
   }
 
   package struct Prepared: Sendable {
-    /// The plan has a step for each node that is not adopted yet, whose recorded DC/OS
-    /// configuration is outdated, or whose adoption is refused.
+    /// A step for each node that is not adopted yet, has an outdated record, or is refused.
     package let plan: Plan
     fileprivate let records: [NodeName: Result<Adoption, ForgeError>]
 
-    /// Returns the nodes to which `adopt` will write, which excludes those whose adoption is
-    /// refused.
+    /// The nodes to which `adopt` will write.
     package var nodes: [NodeName] { records.filter { (try? $1.get()) != nil }.keys.sorted() }
   }
 
@@ -84,9 +80,9 @@ package struct AdoptImported: Sendable {
     return Prepared(plan: Plan(steps: steps), records: records)
   }
 
-  /// Throws if the DC/OS configuration on most masters has changed since the import, or if the
-  /// files that would show it cannot be read. If `adopt` recorded the changed configuration, `up`
-  /// would mistake the difference for an edit of `genconf/`, and would undo the change.
+  /// Throws if most masters' configuration has changed since the import, or if that cannot be
+  /// checked. If `adopt` recorded the change, `up` would mistake it for an edit of `genconf/` and
+  /// undo it.
   private func checkImport(against masters: [NodeDescription]) throws(ForgeError) {
     guard !masters.contains(where: \.about.hasRecord) else { return }
     if let error = unreadableImport {
@@ -117,8 +113,7 @@ package struct AdoptImported: Sendable {
     ForgeError(.refused, summary, on: "\(node.name)", observed: observed, next: next)
   }
 
-  /// Returns what `adopt` must write to the node, or nil if the node is already adopted and its
-  /// recorded DC/OS configuration is current.
+  /// Returns what to write to the node, or nil if it is adopted and its record is current.
   private func adoption(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> Adoption? {
     let claim = own.about.claim
     guard spec.accepts(claim: claim, of: node.name) || claim.isEmpty && !own.about.hasRecord else {
@@ -163,9 +158,9 @@ package struct AdoptImported: Sendable {
     return try GenerationInputs(own.active, of: "\(node.name)").text
   }
 
-  /// Returns the DC/OS configuration that `adopt` must record on the node, or an empty string if
-  /// the recorded one is current. Throws if the `genconf/` files lack a change that was made on the
-  /// node by hand, because `up` would undo that change once it was recorded.
+  /// Returns the configuration to record on the node, or an empty string if its record is current.
+  /// Throws if `genconf/` lacks a change made on the node by hand, because `up` would undo that
+  /// change once it was recorded.
   private func updatedRecord(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String
   {
     guard own.dcos.isFinished else { return "" }
@@ -187,8 +182,7 @@ package struct AdoptImported: Sendable {
     return !drift.outdatesRecord && !hasClearText ? "" : drift.inputs.text
   }
 
-  /// Marks each node as adopted and records its DC/OS configuration on it. A failure on a node is
-  /// returned in the report, not thrown.
+  /// Adopts the nodes. A failure on a node is returned in the report, not thrown.
   package func run(_ prepared: Prepared, delegate: some RunDelegate) async throws -> RunReport {
     try await PlanRunner(context, delegate).runAdoption(prepared.plan, of: spec, over: connections)
     {

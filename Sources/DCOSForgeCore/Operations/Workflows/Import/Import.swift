@@ -7,23 +7,20 @@ import ForgePlanning
 package import ForgePorts
 import ForgeSupport
 
-/// Describes a running cluster, based on what its nodes report.
+/// A running cluster, as its nodes report it.
 package struct ImportedCluster: Sendable {
   package let file: ImportedClusterFile
   package let genconf: RecoveredGenconf
-  /// This is the masters' active configuration, from which ``genconf`` was recovered.
+  /// The masters' configuration, from which ``genconf`` was recovered.
   package let active: ActiveConfiguration
-  /// Maps the address of each node that could not be inspected to the reason. These nodes are still
-  /// listed in the cluster file.
+  /// The errors of the nodes that could not be inspected. The cluster file still lists them.
   package let unreachable: [IPv4Address: ForgeError]
   package var warnings: [String]
-  /// This is true if the original bootstrap node still serves the configuration that the masters
-  /// run.
+  /// Whether the original bootstrap node still serves the configuration that the masters run.
   package var isServed = true
 
-  /// Returns the imported DC/OS configuration's parameters and genconf files as text, one per line,
-  /// as a baseline for a later import. DC/OS's custom check programs (`check_bins/`) are omitted if
-  /// they could not be downloaded.
+  /// Returns the parameters and genconf files, one per line, as the baseline for a later import.
+  /// Check programs that could not be downloaded are omitted.
   package func base() throws(ForgeError) -> String {
     let missing = active.checkPrograms.keys.map { "check_bins/\($0)" }
       .filter { genconf.scripts[$0] == nil }.map { "genconf/\($0)" }
@@ -31,20 +28,17 @@ package struct ImportedCluster: Sendable {
   }
 }
 
-/// Reads a cluster that dcosforge did not install, starting from one node, without changing
-/// anything on the cluster.
+/// A read-only survey of a cluster that dcosforge did not install, starting from one node.
 package struct Import: Sendable {
-  /// Asks the operator to verify the host keys of the given hosts, and throws if the operator
-  /// declines.
+  /// A prompt to verify the hosts' keys, which throws if the operator declines.
   package typealias Trust = @Sendable ([OperatorLogin]) async throws(ForgeError) -> Void
 
   private let survey: NodeSurvey
-  /// This login is used for every node that does not need a different one.
+  /// The login for every node that does not need a different one.
   private let common: OperatorLogin
-  /// Returns the logins to try, in order, for each given host. A host may already specify a user
-  /// and a port.
+  /// The logins to try, in order, for each host. A host may already specify a user and a port.
   package var logins: @Sendable ([OperatorLogin]) async -> [[OperatorLogin]]
-  /// Maps node addresses to the logins that an earlier import used.
+  /// The logins that an earlier import used.
   package var known: [IPv4Address: OperatorLogin] = [:]
 
   package init(shell: any RemoteShell, login: OperatorLogin, trust: @escaping Trust) {
@@ -53,9 +47,8 @@ package struct Import: Sendable {
     logins = { $0.map { [login.at($0.host, user: $0.user, port: $0.port)] } }
   }
 
-  /// Imports the cluster to which the node `first` belongs. `listed` contains the hosts of an
-  /// inventory file, such as Ansible's. They add agents that Mesos does not list, and provide
-  /// logins by host name.
+  /// Imports the cluster to which `first` belongs. The inventory's hosts in `listed` add agents
+  /// that Mesos does not list, and provide logins by host name.
   package func run(
     from first: OperatorLogin, listed: [Inventory.Host] = []
   ) async throws(ForgeError) -> ImportedCluster {
@@ -121,8 +114,7 @@ package struct Import: Sendable {
     return try await survey.describe(candidates)
   }
 
-  /// Adds the nodes from the cluster's list of masters or agents. Nodes that the operator named
-  /// were queried already, so only the others are queried.
+  /// Adds the listed masters or agents, querying only those that the operator did not name.
   private func add(_ listed: [Candidate], to members: inout Membership) async throws(ForgeError) {
     let hosts = Set(listed.map(\.login.host))
     var uninspected: [Candidate] = []
@@ -243,8 +235,7 @@ package struct Import: Sendable {
     return result.flatMap { try? ServedInstallation($0, url: url, on: master.name()) } != nil
   }
 
-  /// Returns a master that has the configuration that most masters share. A tie is resolved in
-  /// favor of the node that the operator named.
+  /// Returns a master with the most common configuration, preferring `start` in a tie.
   private static func source(among masters: [Candidate], _ start: Candidate) -> Candidate {
     let installedMasters = masters.filter { (try? installation(of: $0)) != nil }
     func rank(_ master: Candidate) -> (Int, Int) {
@@ -256,7 +247,6 @@ package struct Import: Sendable {
     return installedMasters.max { rank($0) < rank($1) } ?? start
   }
 
-  /// Returns one line for each way in which nodes differ from the imported configuration.
   private static func differences(
     _ nodes: some Sequence<(NodeName, Candidate)>, from imported: ActiveConfiguration
   ) -> [String] {
@@ -295,8 +285,8 @@ package struct Import: Sendable {
     return warnings
   }
 
-  /// Returns the login to write into the cluster file for all nodes. Settings that nodes did not
-  /// need are left out, because the cluster file's settings override the operator's ssh_config.
+  /// Returns the login for all nodes in the cluster file. Settings that nodes did not need are left
+  /// out, because they would override ssh_config.
   private func sharedLogin(of nodes: [Candidate], besides start: OperatorLogin) -> OperatorLogin {
     let others = nodes.filter { $0.login.host != start.host }
     var login = common
@@ -314,8 +304,7 @@ package struct Import: Sendable {
 }
 
 extension ActiveConfiguration {
-  /// Returns the DC/OS configuration without its IDs and dcosforge's list of generator inputs, so
-  /// that two nodes' configurations can be compared.
+  /// The configuration without its IDs and generator inputs, for comparing two nodes.
   fileprivate var content: Self {
     var content = self
     content.record.id = ""

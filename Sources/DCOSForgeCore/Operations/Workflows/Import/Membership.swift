@@ -3,21 +3,17 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Decides which machines are nodes of an imported cluster, and adds a warning for each machine
-/// that it excludes from the cluster. The list of masters and Mesos's list of agents take
-/// precedence over what a node reports about itself, which in turn takes precedence over an
-/// inventory file.
+/// The machines that are nodes of an imported cluster, with a warning for each one left out. The
+/// lists of masters and agents outrank a node's own report, which outranks an inventory.
 struct Membership {
   private(set) var nodes: [IPv4Address: Candidate] = [:]
   var warnings: [String] = []
-  /// These are the hosts that the operator named. An element becomes nil once it is matched to an
-  /// entry in the list of masters or agents.
+  /// The hosts that the operator named. Each becomes nil once it matches a listed master or agent.
   private var named: [Candidate?]
   private var byHost: [String: Int] = [:]
   private var byOwnAddress: [IPv4Address: Int] = [:]
   private let origin: NodeDescription
-  /// This is true if the inventory uses addresses from another network than DC/OS does, such as
-  /// public addresses.
+  /// Whether the inventory uses addresses from another network than DC/OS, such as public ones.
   private let hasOutsideAddresses: Bool
 
   init(origin: NodeDescription, start: Candidate, named: [Candidate], isStartNamed: Bool) {
@@ -36,7 +32,6 @@ struct Membership {
     }
   }
 
-  /// Returns the masters' addresses as the given node knows them.
   static func masters(of node: NodeDescription) -> [IPv4Address] {
     let listed = (try? RecoveredGenconf(node.active.files, of: ""))?.masters ?? []
     let resolved = node.about.masters.split(whereSeparator: \.isWhitespace).compactMap(
@@ -44,9 +39,8 @@ struct Membership {
     return Set(listed.isEmpty ? resolved : listed).sorted()
   }
 
-  /// Returns true if the node belongs to the cluster. If cluster IDs are unavailable, it is enough
-  /// that the node has one master in common with the node from which the import started, because
-  /// the set of masters behind a load balancer can change.
+  /// Returns whether the node belongs to the cluster. Without cluster IDs, one master in common
+  /// with `origin` suffices, because the masters behind a load balancer can change.
   private func belongs(_ own: NodeDescription) -> Bool {
     let ids = [own, origin].map(\.about.clusterID)
     guard ids.contains("") else { return ids[0] == ids[1] }
@@ -55,8 +49,7 @@ struct Membership {
     return masters.isEmpty || !Set(masters).isDisjoint(with: Self.masters(of: origin))
   }
 
-  /// Returns the host that the operator named for the node with this address, and marks it as
-  /// matched. Returns nil if there is none.
+  /// Returns the host that the operator named for this address, and marks it as matched.
   mutating func claim(_ address: IPv4Address, amid listed: Set<String>) -> Candidate? {
     if let index = byHost["\(address)"], let candidate = named[index].take() { return candidate }
     guard let index = byOwnAddress[address], let host = named[index]?.login.host,
@@ -90,8 +83,7 @@ struct Membership {
     nodes[address] = candidate
   }
 
-  /// Adds the hosts that the operator named but that are in neither the list of masters nor the
-  /// list of agents.
+  /// Adds the hosts that the operator named but the cluster does not list.
   mutating func addRemaining(hasMasterList: Bool) {
     for case var candidate? in named {
       let host = candidate.login.host

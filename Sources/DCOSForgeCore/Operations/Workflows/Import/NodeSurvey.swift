@@ -3,17 +3,15 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// Describes a machine that may be a node, combining what the cluster and the inventory say about
-/// it with its own report.
+/// A machine that may be a node, as the cluster, the inventory and the machine itself describe it.
 struct Candidate: Sendable {
-  /// This is the login that succeeded or, if none did, the login whose error is reported.
+  /// The login that succeeded or, if none did, the one whose error is reported.
   var login: OperatorLogin
   var role: NodeRole
   var address: IPv4Address?
   var attributes: [String] = []
   var reading: Result<NodeDescription, ForgeError>?
-  /// These SSH logins (user, key, port and jump host) are tried on the machine in order until one
-  /// works.
+  /// The logins to try, in order.
   var logins: [OperatorLogin] = []
 
   var description: NodeDescription? { try? reading?.get() }
@@ -26,7 +24,7 @@ struct Candidate: Sendable {
   }
 }
 
-/// Logs in to machines that are not yet in any cluster file, to read their descriptions.
+/// A reader of the descriptions of machines that are not yet in any cluster file.
 struct NodeSurvey: Sendable {
   let shell: any RemoteShell
   let trust: Import.Trust
@@ -34,8 +32,7 @@ struct NodeSurvey: Sendable {
   private static let connectTimeout = Duration.seconds(30)
   private static let taskTimeout = Duration.seconds(90)
 
-  /// Queries all candidates concurrently. The operator is asked once to verify all the unknown host
-  /// keys.
+  /// Queries all candidates concurrently, with one prompt for all the unknown host keys.
   func describe(_ candidates: [Candidate]) async throws(ForgeError) -> [Candidate] {
     var candidates = await query(candidates[...])
     let unknown = candidates.indices.filter { candidates[$0].error?.code == .hostKeyUnknown }
@@ -47,8 +44,8 @@ struct NodeSurvey: Sendable {
     return candidates
   }
 
-  /// Queries the candidates concurrently by splitting them in half recursively. A task group is
-  /// avoided, because in Swift 6.3 it searches a list of all its children whenever one finishes.
+  /// Queries the candidates concurrently by halving them recursively. A task group in Swift 6.3
+  /// would search a list of all its children whenever one finishes.
   private func query(_ candidates: ArraySlice<Candidate>) async -> [Candidate] {
     guard candidates.count > 1 else {
       guard let only = candidates.first else { return [] }

@@ -6,32 +6,25 @@ package import ForgePlanning
 import ForgeState
 import ForgeSupport
 
-/// Merges a new import into the files that an earlier import wrote. Configuration changes on the
-/// masters are written to the files, and the operator's own edits to the files are preserved. No
-/// node is removed from the cluster file.
+/// The merge of a new import into the files that an earlier import wrote. It takes the masters'
+/// changes, preserves the operator's edits, and removes no node.
 package struct Reimport: Sendable {
   package private(set) var clusterFile: [UInt8]
   package private(set) var config: [UInt8]
-  /// Maps each changed file in `genconf/` to its new content, or to nil if the file must be
-  /// deleted.
+  /// The new content of each changed file in `genconf/`, or nil for a file to delete.
   package private(set) var files: [String: [UInt8]?] = [:]
-  /// Each line describes one update that a repeated `import` makes to the local configuration
-  /// files, so that they match the running cluster.
+  /// One line for each update to the local files.
   package private(set) var changes: [String] = []
-  /// These settings were edited by the operator and have not been applied to the cluster yet.
+  /// The settings that the operator has edited but not yet applied to the cluster.
   package private(set) var kept: [String] = []
   package private(set) var warnings: [String] = []
-  /// These DC/OS configuration inputs changed in the cluster, but could not be written to the local
-  /// files.
+  /// The inputs that changed in the cluster but could not be written to the local files.
   private var failed: [String] = []
   private let own: GenerationInputs
 
-  /// Computes the merge.
-  ///
-  /// - `base` is the configuration that the earlier import found. It is the baseline as long as
-  ///   dcosforge has recorded none on the masters.
-  /// - `options` are the login options of this import.
-  /// - `read` parses a cluster file, and returns nil if the file has errors.
+  /// Computes the merge with the login `options` of this import. `base`, which the earlier import
+  /// found, is the baseline until the masters have a record. `read` returns nil for a cluster file
+  /// with errors.
   package init(
     _ found: ImportedCluster, into spec: ClusterSpec, file: [UInt8], genconf: GenconfFiles,
     base: String?, options: OperatorLogin = OperatorLogin(), read: ([UInt8]) -> ClusterSpec?
@@ -95,9 +88,8 @@ package struct Reimport: Sendable {
       of: found.genconf, into: genconf)
   }
 
-  /// Returns the cluster's DC/OS configuration, with which the next `import` compares the local
-  /// files. Changes that could not be written to the local files are left out, because the next
-  /// import would mistake their absence from the files for an edit by the operator.
+  /// Returns the baseline for the next `import`. Changes that could not be written to the files are
+  /// left out, because that import would mistake their absence for an edit by the operator.
   package func base(after found: ImportedCluster) throws(ForgeError) -> String {
     try GenerationInputs(found.active, of: "").taking(failed, from: own).text
   }

@@ -9,26 +9,20 @@ import ForgePlanning
 import ForgePorts
 package import ForgeRedaction
 
-/// Explains why a cluster is unhealthy, with the root cause, the relevant log lines and the remedy.
+/// An explanation of why a cluster is unhealthy, with the root cause, log lines and remedy.
 package struct Diagnosis: Sendable {
   package var health: ClusterHealth
-  /// This is the known fault that matches the root cause. It is nil if nothing failed or if no
-  /// known fault matches.
+  /// The known fault that matches the root cause.
   package var fault: KnownFault?
-  /// These journal entries of the failing systemd units show the fault. If no entry matches a known
-  /// fault, they are an excerpt around the last error.
+  /// The journal entries that show the known fault, or else an excerpt around the last error.
   package var journal: [LogEntry]
-  /// These are the last lines of the failing VM's serial console. They are read only if the failure
-  /// cannot be investigated over SSH.
+  /// The end of the failing VM's serial console, read only if SSH is of no use.
   package var console: [String]
-  /// This is the error that prevented reading the journal, if there was one.
   package var journalError: ForgeError?
-  /// This remedy tells the operator to wait. It is set only if the failing component is merely
-  /// starting or stopping.
+  /// The advice to wait, if the failing component is merely starting or stopping.
   var wait: Remedy?
 
-  /// Returns the remedies to suggest to the operator. The list is empty only if the cluster is
-  /// healthy.
+  /// The remedies to suggest, which are empty only if the cluster is healthy.
   package var next: [Remedy] { remedies.possible }
 
   private var remedies: [Remedy] {
@@ -51,7 +45,7 @@ package struct Diagnosis: Sendable {
   }
 }
 
-/// Reads the cluster's health and investigates the root cause of any failure.
+/// An investigation of the root cause of a cluster's failure.
 package struct Diagnose: Sendable {
   private let spec: ClusterSpec
   private var reader: HealthReader
@@ -59,15 +53,14 @@ package struct Diagnose: Sendable {
   private let hasDeadline: Bool
 
   private static let journalTimeout = Duration.seconds(20)
-  /// This many of a journal's most recent lines are searched for known faults.
+  /// The number of recent journal lines to search for known faults.
   private static let journalLines = 300
   private static let zooKeeperDataFaultID = Problem.Kind.zooKeeperData.rawValue
   private static let timeServices = HealthComponent.clock.units(for: .master)
-  /// A diagnosis shows at most this many lines of the journal or the console.
+  /// The most lines of the journal or the console that a diagnosis shows.
   static let shownLines = 8
 
-  /// Prepares a diagnosis of the cluster, in whose results secrets are redacted. `deadline` is the
-  /// timeout for each node.
+  /// Creates an investigation with `deadline` as the timeout for each node.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext,
     deadline: Duration? = nil, redaction: Redaction, isBuiltIn: Bool = false
@@ -80,28 +73,24 @@ package struct Diagnose: Sendable {
     reader.isBuiltIn = isBuiltIn
   }
 
-  /// Reads the cluster's health, and waits for slow checks unless a deadline was given. Without
-  /// that wait, a hung service would be reported as unknown, and the services that depend on it
-  /// would be mistaken for the root cause.
+  /// Reads the cluster's health, and waits for slow checks unless a deadline was given. Otherwise a
+  /// hung service would be unknown, and its dependents would be mistaken for the root cause.
   private func readHealth() async -> ClusterHealth {
     if hasDeadline { await reader.read() } else { await reader.readWaitingForSlowServices() }
   }
 
-  /// Explains the root cause. The cluster's health is read first, unless `health` provides a
-  /// reading that a run has just taken.
+  /// Explains the root cause, from `health` if a run has just read it.
   package func run(reusing health: ClusterHealth? = nil) async -> Diagnosis {
     await reader.connections.closing {
       if let health { await diagnosis(of: health) } else { await diagnosis(of: await readHealth()) }
     }
   }
 
-  /// Diagnoses the root cause, and then the first failure on each other failing node, up to `limit`
-  /// diagnoses in total.
+  /// Diagnoses the root cause and the first failure on each other node, up to `limit` in total.
   func runOnFailingNodes(limit: Int) async -> [Diagnosis] {
     await reader.connections.closing {
       var health = await readHealth()
-      // The dcosforge run in progress is ignored, because `repair` must not be advised to wait for
-      // itself.
+      // The run in progress is ignored, because `repair` must not be advised to wait for itself.
       health.run = nil
       var all = [await diagnosis(of: health)]
       let first = health.firstCause
@@ -130,9 +119,8 @@ package struct Diagnose: Sendable {
     return diagnosis
   }
 
-  /// Returns a remedy that advises waiting if the failure is likely to resolve itself. Restarting a
-  /// component that is still starting would only repeat its startup, and on a master it could break
-  /// the quorum.
+  /// Returns the advice to wait if the failure is likely to resolve itself. Restarting a starting
+  /// component would only repeat its startup, and on a master it could break the quorum.
   private func wait(for cause: HealthCause, hasOwnError: Bool, _ diagnosis: Diagnosis) -> Remedy? {
     let code = diagnosis.fault?.code
     let isTransient = diagnosis.fault == nil || code.map(Startup.faults.contains) == true
@@ -153,8 +141,8 @@ package struct Diagnose: Sendable {
       to: node, domain: identity.domainName(node.name), uri: redaction.text(spec.uri(of: name)))
   }
 
-  /// Adds to `diagnosis` the known fault that matches `cause`, and the log lines that show it.
-  /// Returns whether the failing unit fails by an error of its own, which waiting does not cure.
+  /// Adds the known fault that matches `cause`, and the log lines that show it, to `diagnosis`.
+  /// Returns whether the unit fails by an error of its own, which waiting does not cure.
   private func explain(
     _ cause: HealthCause, on node: NodeSpec, _ diagnosis: inout Diagnosis
   ) async -> Bool {

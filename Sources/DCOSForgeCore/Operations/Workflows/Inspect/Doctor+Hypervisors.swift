@@ -9,9 +9,8 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension Doctor {
-  /// Checks the hypervisors and the cluster's objects on them. `isComplete` is true if the OS image
-  /// and the cluster's SSH keys are available, which is required to compare existing VMs with the
-  /// cluster file.
+  /// Checks the hypervisors and the cluster's objects on them. `isComplete` means that the OS image
+  /// and the SSH keys are available, which comparing existing VMs with the cluster file requires.
   func host(_ wanted: WantedCluster, isComplete: Bool) async -> [DoctorCheck] {
     let identity = ClusterIdentity(spec)
     let answers = await hypervisors.observed(
@@ -52,7 +51,7 @@ extension Doctor {
 
   // MARK: libvirt
 
-  /// This is the oldest major version of libvirt that dcosforge supports.
+  /// The oldest supported major version.
   private static let oldestLibvirt = 8
 
   private static func libvirt(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> DoctorCheck {
@@ -73,8 +72,7 @@ extension Doctor {
     return check
   }
 
-  /// Returns a warning if QEMU's user cannot open the KVM device. The result is empty if the user
-  /// has access, or if that cannot be determined.
+  /// Returns a warning if QEMU's user is known to be unable to open the KVM device.
   private func kvmDevice(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
     guard hypervisor.isLocal, let path = workstation.kvmDevice, let account = host.emulator,
       let hasACL = DirectoryInfo(path: path).deniesReadingOrWriting(to: account)
@@ -91,9 +89,9 @@ extension Doctor {
 
   // MARK: storage
 
-  /// Returns the observation with the free space of a local pool taken from its file system.
-  /// libvirt reports no free space before the pool exists. Afterward, libvirt's figure includes the
-  /// blocks that are reserved for root (`f_bfree`), which QEMU cannot use.
+  /// Returns the observation with a local pool's free space taken from its file system. libvirt
+  /// reports none before the pool exists, and afterward includes the blocks reserved for root
+  /// (`f_bfree`), which QEMU cannot use.
   private func withLocalFreeSpace(
     _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec
   ) -> ObservedHypervisor {
@@ -133,7 +131,7 @@ extension Doctor {
         + "virtinterfaced.socket")
   }
 
-  /// The bridge needs at least this MTU, because VMs start with Ethernet's default.
+  /// Ethernet's default MTU, with which VMs start and which the bridge must allow.
   private static let usualMTU = 1500
 
   static func bridge(_ name: String, on uri: String, _ found: BridgeRecord?)
@@ -174,8 +172,7 @@ extension Doctor {
     }
   }
 
-  /// Reports other dcosforge clusters on the hypervisors for which the workstation has no state
-  /// directory.
+  /// Reports other clusters on the hypervisors that have no state directory on the workstation.
   private func leftovers(in observed: ObservedCluster) -> [DoctorCheck] {
     spec.hypervisors.flatMap { hypervisor -> [DoctorCheck] in
       guard let found = observed.hypervisors[hypervisor.name] else { return [] }

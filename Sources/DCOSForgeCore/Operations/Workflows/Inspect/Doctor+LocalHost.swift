@@ -3,8 +3,7 @@ import ForgeModel
 import ForgePlanning
 
 extension Doctor {
-  /// Checks a hypervisor that runs on the workstation for known faults. The result is empty for a
-  /// remote hypervisor.
+  /// Checks a hypervisor for known faults if it runs on the workstation.
   func localFaults(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> [DoctorCheck] {
     guard hypervisor.isLocal else { return [] }
     func has(_ defect: Workstation.HostDefect) -> Bool { workstation.hostDefects.contains(defect) }
@@ -56,8 +55,8 @@ extension Doctor {
   }
 
   /// Returns how sure it is that another firewall drops what libvirt's nftables backend forwards.
-  /// That backend, new in libvirt 10.4, has a table of its own, and cannot override the policy that
-  /// Docker or ufw sets.
+  /// That backend, new in libvirt 10.4, has its own table and cannot override Docker's or ufw's
+  /// policy.
   private func droppedForwarding(_ found: ObservedHypervisor) -> (HealthState, String)? {
     let defects = workstation.hostDefects
     guard spec.network.mode != .bridge, !defects.contains(.usesIptables) else { return nil }

@@ -6,8 +6,7 @@ import ForgeState
 import ForgeSupport
 
 extension Doctor {
-  /// Checks whether libvirt and QEMU can use the directories of the cluster's pool and its data
-  /// pools.
+  /// Checks that libvirt and QEMU can use the directories of the cluster's pool and data pools.
   func pools(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> [DoctorCheck] {
     let identity = ClusterIdentity(spec)
     let own = identity.poolPath(on: hypervisor, found)
@@ -51,8 +50,8 @@ extension Doctor {
       ?? check(.ok, "accessible to user \(account.user), which runs the VMs")
   }
 
-  /// Checks that QEMU's user can reach the kernel and the initrd. libvirt gives that user ownership
-  /// of the files, but not access to their parent directories.
+  /// Checks that QEMU's user can reach the kernel and the initrd. libvirt gives that user the
+  /// files, but no access to their parent directories.
   func bootFiles(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
     guard hypervisor.isLocal, let account = host.emulator else { return [] }
     let files = [spec.image.kernel, spec.image.initrd].compactMap(\.self)
@@ -61,7 +60,6 @@ extension Doctor {
     }
   }
 
-  /// Returns a finding if QEMU's user cannot enter the directory, or nil if the user can.
   private func barrier(
     _ name: String, on path: String, for account: HostFacts.Account, or alternative: String
   ) -> DoctorCheck? {
@@ -79,16 +77,14 @@ extension Doctor {
 
   private static let relocationAdvice = "choose another hypervisor.pool_path or data pool"
 
-  /// virt-aa-helper rejects a disk whose path has one of these prefixes (libvirt 11.3,
-  /// `valid_path`).
+  /// The path prefixes of disks that virt-aa-helper rejects (libvirt 11.3, `valid_path`).
   private static let systemPaths = [
     "/bin/", "/boot/", "/etc/", "/initrd", "/lib", "/lost+found/", "/proc/", "/sbin/", "/selinux/",
     "/sys/", "/usr/bin/", "/usr/lib", "/usr/local/bin/", "/usr/local/etc/", "/usr/local/lib",
     "/usr/local/sbin/", "/usr/sbin/", "/usr/share/", "/vmlinuz",
   ]
 
-  /// Checks whether the AppArmor or SELinux policy allows disks in the pool's directory. The result
-  /// is empty on a host that uses neither.
+  /// Checks that the AppArmor or SELinux policy allows disks in the pool's directory.
   static func confinement(
     of path: String, _ module: HostFacts.Confinement?, hasOverlays: Bool = true, uri: String = ""
   ) -> [DoctorCheck] {

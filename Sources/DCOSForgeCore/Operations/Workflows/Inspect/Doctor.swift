@@ -9,23 +9,21 @@ import ForgeRedaction
 import ForgeState
 import ForgeSupport
 
-/// Describes the result of one `doctor` check for a problem that could make `up` fail.
+/// The result of one `doctor` check.
 package struct DoctorCheck: Hashable, Sendable {
-  /// This is the name of the check, such as `memory`.
   package var name: String
-  /// The subject is what was checked, such as a hypervisor, a path or the workstation.
+  /// The thing checked, such as a hypervisor, a path or the workstation.
   package var subject: String
-  /// The state is ``HealthState/unknown`` if the check could not be performed.
+  /// The outcome, which is ``HealthState/unknown`` if the check could not be performed.
   package var state: HealthState
   package var evidence: String
-  /// The alternative ways to fix the problem that the check found.
+  /// The alternative ways to fix the problem.
   package var remedies: [Remedy] = []
   /// An explanation that follows the remedies.
   package var note = ""
-  /// This ID can be passed to `dcosforge explain`. It is nil if no known fault matches.
+  /// The ID to pass to `dcosforge explain`.
   package var knownFault: String?
 
-  /// The remedies and the note as text, which is empty if nothing is wrong.
   package var fix: String { [remedies.text, note].filter { !$0.isEmpty }.joined(separator: "; ") }
 
   /// The command that fixes the problem, unless the fix needs the operator's decision.
@@ -56,9 +54,8 @@ package struct DoctorCheck: Hashable, Sendable {
   }
 }
 
-/// Checks the workstation, the input files and the hypervisors in one pass for anything that could
-/// make `up` fail. It changes nothing. It does not query the nodes, which is left to `plan` and
-/// `repair`.
+/// A read-only check of the workstation, files and hypervisors for anything that could fail `up`.
+/// Querying the nodes is left to `plan` and `repair`.
 package struct Doctor: Sendable {
   let spec: ClusterSpec
   let root: String
@@ -66,11 +63,10 @@ package struct Doctor: Sendable {
   let clock: any ForgeClock
   let workstation: Workstation
 
-  /// This is the subject of every check that concerns the workstation.
+  /// The subject of every check of the workstation.
   static let here = "this machine"
 
-  /// Prepares the checks of the workstation and the hypervisors. `root` is the directory that
-  /// contains the state directories of all clusters.
+  /// Creates the checks. `root` contains the state directories of all clusters.
   package init(
     _ spec: ClusterSpec, root: String, hypervisors: Hypervisors, clock: any ForgeClock,
     workstation: Workstation
@@ -132,8 +128,7 @@ package struct Doctor: Sendable {
     }
   }
 
-  /// Checks the state directory, and returns the cluster's SSH keys with the result. The keys are
-  /// nil if the check fails.
+  /// Checks the state directory, and returns the cluster's SSH keys if it passes.
   private func stateDirectory() -> (ClusterKeys?, DoctorCheck) {
     let path = "\(root)/\(spec.name)"
     do throws(ForgeError) {

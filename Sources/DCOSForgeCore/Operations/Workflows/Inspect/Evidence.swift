@@ -8,8 +8,7 @@ import ForgePorts
 package import ForgeRedaction
 import ForgeSupport
 
-/// Collects diagnostic data that may explain a failure from all nodes, the hypervisors and the
-/// workstation.
+/// A collector of diagnostic data from the nodes, the hypervisors and the workstation.
 package struct Evidence: Sendable {
   private let spec: ClusterSpec
   private let hypervisors: Hypervisors
@@ -17,9 +16,8 @@ package struct Evidence: Sendable {
   private let clock: any ForgeClock
   private let redaction: Redaction
 
-  /// Collecting the diagnostic bundle from all nodes and hypervisors may take this long in total.
+  /// The total time allowed for all nodes and hypervisors.
   package static let limit = Duration.seconds(55)
-  /// This many lines are collected from the end of each VM's console log.
   private static let consoleLines = 1000
 
   package init(
@@ -32,19 +30,15 @@ package struct Evidence: Sendable {
     self.redaction = redaction
   }
 
-  /// Pairs the path of a workstation file with its content, or with the error that prevented
-  /// reading it.
   package typealias LocalFile = (path: String, content: Result<String, ForgeError>)
 
-  /// Contains the files that were collected from one node or hypervisor, and the reasons for any
-  /// that are missing.
+  /// The files from one node or hypervisor, and the reasons for any that are missing.
   private struct Part: Sendable {
     var files: [(path: String, text: String)] = []
     var gaps: [(path: String, reason: String)] = []
   }
 
-  /// Collects the diagnostic bundle from the nodes, the hypervisors and the workstation, within a
-  /// fixed time limit. Anything that fails or times out is listed in the bundle's manifest.
+  /// Collects the bundle within ``limit``. Its manifest lists anything that failed or timed out.
   package func collect(occasion: String, local: [LocalFile]) async -> EvidenceBundle {
     var bundle = EvidenceBundle(
       of: spec.name, at: clock.wallMilliseconds, occasion: occasion, redaction: redaction)
@@ -73,8 +67,7 @@ package struct Evidence: Sendable {
     return spec.nodes.compactMap { try? parts[$0.name]?.get() }
   }
 
-  /// Collects one node's files for the diagnostic bundle. If the node stops responding, the output
-  /// received so far is kept.
+  /// Collects one node's files, keeping the output so far if the node stops responding.
   private func ask(_ node: NodeSpec, until deadline: Moment) async -> Part {
     let request = EvidenceRequest(
       role: node.role, version: spec.dcos.version, address: node.address)

@@ -6,17 +6,14 @@ import ForgePorts
 import ForgeSupport
 
 extension Logs {
-  /// The pause before a node is queried again starts at `first`, and doubles up to `longest`.
+  /// The bounds of the doubling pause before a node is queried again.
   private static let pauses = (first: Duration.seconds(1), longest: Duration.seconds(15))
 
-  /// Reads the existing logs of all nodes, and then follows each node until the task is canceled.
+  /// Shows the existing logs sorted by time, and then follows each node until the task is canceled.
   ///
-  /// `show` first receives the existing entries of all nodes, sorted by time, and then new entries
-  /// as they arrive. `say` receives status messages. An unreachable node is reported once and then
-  /// retried, resuming where its log left off.
-  ///
-  /// Throws an error of category `configuration` if no node has the requested logs. Returns early
-  /// only if every node has failed permanently.
+  /// `say` receives status messages. An unreachable node is reported once and then retried where
+  /// its log left off. Returns early only if every node has failed permanently, and throws if no
+  /// node has the requested logs.
   package func follow(
     _ query: Query, on nodes: [NodeSpec], show: @escaping @Sendable ([LogEntry]) async -> Void,
     say: @escaping @Sendable (String) -> Void
@@ -38,8 +35,8 @@ extension Logs {
     }
   }
 
-  /// Follows the journal and the container log of one node. If the node's existing logs have not
-  /// been read yet, it retries that first.
+  /// Follows one node's journal and container log, first reading the existing ones if `known` is
+  /// nil.
   private func follow(
     _ node: NodeSpec, _ query: Query, from known: Snapshot?, _ redactor: LogRedactor,
     show: @escaping @Sendable ([LogEntry]) async -> Void, say: @escaping @Sendable (String) -> Void
@@ -74,8 +71,7 @@ extension Logs {
     _ = await (journal, container)
   }
 
-  /// Follows one log source of a node, with a series of requests that each resume at the previous
-  /// cursor.
+  /// Follows one log source with a series of requests that each resume at the previous cursor.
   private func follow(
     _ node: NodeSpec, _ source: LogRequest?, at cursor: String?, since first: LogReport,
     _ redactor: LogRedactor, _ notifier: ReachabilityNotifier,
@@ -124,8 +120,7 @@ extension Logs {
   }
 }
 
-/// Parses the response to one request to follow a log, and tracks the log cursor that the response
-/// has reached.
+/// The response to one request to follow a log, and the cursor that it has reached.
 private final class Exchange: Sendable {
   private struct State {
     var reading: LogReport
@@ -145,8 +140,7 @@ private final class Exchange: Sendable {
   var cursor: String? { state.withLock(\.cursor) }
   var reading: LogReport { state.withLock(\.reading) }
 
-  /// Parses more output and returns the new entries. Docker repeats the last entry of the previous
-  /// request, so that entry is dropped.
+  /// Returns the new entries in `bytes`, without the previous request's last, which Docker repeats.
   func feed(_ bytes: [UInt8]) -> [LogEntry] {
     state.withLock { state in
       let known = state.cursor ?? ""
@@ -157,7 +151,7 @@ private final class Exchange: Sendable {
   }
 }
 
-/// Reports once when a node becomes unreachable, and once when it is reachable again.
+/// A reporter of each change in whether a node is reachable.
 private final class ReachabilityNotifier: Sendable {
   private let node: NodeName
   private let isUnreachable: Locked<Bool>

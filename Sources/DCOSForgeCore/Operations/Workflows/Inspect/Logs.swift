@@ -8,17 +8,14 @@ import ForgePorts
 package import ForgeRedaction
 import ForgeSupport
 
-/// Reads and follows the journals of nodes.
+/// A reader of the nodes' journals.
 package struct Logs: Sendable {
-  /// Selects the log entries to read.
   package struct Query: Hashable, Sendable {
-    /// These are the components whose logs are read. If the list is empty, the default components
-    /// for each node's role are read.
+    /// The components to read. Empty means the defaults for each node's role.
     package var sources: [LogSource] = []
-    /// At most this many of each node's newest lines are read. If it is nil, as many lines are read
-    /// as the byte limit allows.
+    /// The number of each node's newest lines to read, or nil for all that the byte limit allows.
     package var lines: Int?
-    /// Reading starts at this point in the log or, if it is nil, at the oldest entry.
+    /// The point at which to start, or nil for the oldest entry.
     package var start: LogRequest.Start?
     package var isThisBootOnly = false
 
@@ -26,16 +23,14 @@ package struct Logs: Sendable {
   }
 
   package struct Report: Sendable {
-    /// The entries of all nodes are sorted by time, and their secrets are redacted.
+    /// The entries of all nodes, sorted by time and redacted.
     package var entries: [LogEntry] = []
-    /// These are the errors of the nodes whose logs could not be read, in the order of the nodes.
     package var failures: [ForgeError] = []
-    /// These notes tell the operator which lines were omitted, because they were unreadable or
-    /// exceeded a size limit.
+    /// The notices about lines omitted because they were unreadable or exceeded a size limit.
     package var notes: [String] = []
   }
 
-  /// The entries of all nodes together may use at most this many bytes of memory.
+  /// The memory limit for the entries of all nodes together, in bytes.
   static let keptLimit = 64 << 20
 
   let spec: ClusterSpec
@@ -52,16 +47,13 @@ package struct Logs: Sendable {
     self.redaction = redaction
   }
 
-  /// Returns the systemd units and the container whose logs the query selects on a node. The result
-  /// may be empty.
   package func units(of node: NodeSpec, _ query: Query) -> LogSource.Units {
     query.sources.isEmpty
       ? LogSource.usual(for: node.role, spec.dcos.version)
       : LogSource.units(of: query.sources, for: node.role, spec.dcos.version)
   }
 
-  /// Reads the logs of all nodes concurrently. Throws an error of category `configuration` if no
-  /// node has the requested components.
+  /// Reads the logs of all nodes concurrently. Throws if no node has the requested components.
   package func read(
     _ query: Query, on nodes: [NodeSpec]
   ) async throws(ForgeError) -> Report {
@@ -77,11 +69,11 @@ package struct Logs: Sendable {
       next: [.external(.changeArguments, "components depend on the role: select other nodes")])
   }
 
-  /// Contains one node's existing log entries, and the cursors at which following continues.
+  /// One node's existing log entries, and the cursors at which following continues.
   struct Snapshot: Sendable {
     var entries: [LogEntry]
     var reading: LogReport
-    /// This is true if entries were dropped because of the memory limit.
+    /// Whether entries were dropped because of the memory limit.
     var isFull: Bool
     var journalCursor: String?
     var containerCursor: String?
@@ -129,8 +121,7 @@ package struct Logs: Sendable {
     return (report, byNode, redactor)
   }
 
-  /// Reads the existing log entries of one node. `room` is the memory that those entries may use,
-  /// in bytes.
+  /// Reads one node's existing log entries into at most `room` bytes of memory.
   func snapshot(
     _ query: Query, _ node: NodeSpec, room: Int = keptLimit
   ) async throws(ForgeError) -> Snapshot {
@@ -162,9 +153,8 @@ package struct Logs: Sendable {
   }
 }
 
-/// Parses one node's log output as it arrives, and keeps entries up to a memory limit.
 private struct IncomingLogs {
-  /// Each entry is counted as this many bytes of memory in addition to its text.
+  /// The memory counted for each entry besides its text, in bytes.
   private static let entrySize = 256
 
   private(set) var reading: LogReport
@@ -195,8 +185,7 @@ private struct IncomingLogs {
   }
 }
 
-/// Redacts secrets from log entries, including a secret that spans several entries of the same
-/// process.
+/// A redactor of log entries that also finds a secret spanning several entries of one process.
 struct LogRedactor: Sendable {
   private struct Source: Hashable {
     var node: NodeName
@@ -209,8 +198,7 @@ struct LogRedactor: Sendable {
 
   init(_ redaction: Redaction) { self.redaction = redaction }
 
-  /// Returns the entries with their secrets redacted. Pass the entries oldest first, continuing
-  /// from the previous call.
+  /// Redacts the entries, which must come oldest first and continue from the previous call.
   mutating func redacted(_ entries: [LogEntry]) -> [LogEntry] {
     var entries = entries
     let sources = Dictionary(grouping: entries.indices) { index in

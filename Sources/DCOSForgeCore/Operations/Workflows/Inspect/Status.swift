@@ -6,18 +6,16 @@ package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 
-/// Reads the state of a cluster: its VMs, the health of every component on every node, and its
-/// configuration drift.
+/// A reader of a cluster's VMs, health and configuration drift.
 package struct Status: Sendable {
   private var reader: HealthReader
-  /// This is the complete cluster, including any agents that the command did not select.
+  /// The complete cluster, including any agents that the command did not select.
   package var whole: ClusterSpec
-  /// Reads the local `genconf/` directory. It is called only if a node reports a configuration that
-  /// may have been changed outside dcosforge.
+  /// A reader of `genconf/`, called only if a node's configuration may have drifted.
   package var genconf: @Sendable () -> GenconfFiles? = { nil }
 
-  /// Creates a reader of the cluster's status. `deadline` is each node's total timeout for
-  /// connecting and responding, and defaults to `limits.answer` in the cluster file.
+  /// Creates a reader. `deadline` is each node's timeout to connect and respond, by default
+  /// `limits.answer`.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil,
     isBuiltIn: Bool = false
@@ -27,8 +25,7 @@ package struct Status: Sendable {
     whole = spec
   }
 
-  /// Queries the hypervisors and all nodes concurrently. Anything that does not respond is reported
-  /// as unknown.
+  /// Queries the hypervisors and nodes concurrently. Whatever does not respond is unknown.
   package func read() async -> ClusterHealth {
     await reader.connections.closing { await health() }
   }
@@ -40,8 +37,6 @@ package struct Status: Sendable {
     }
   }
 
-  /// Returns `health` together with any changes that were made to the nodes' DC/OS configuration
-  /// outside dcosforge.
   package func addingDrift(to health: ClusterHealth) async -> ClusterHealth {
     await reader.connections.closing { await withDrift(health) }
   }
@@ -69,9 +64,8 @@ package struct Status: Sendable {
       nodes.map { ($0.node, $0.active.flatMap { changes[$0] }?.map(\.description) ?? []) })
   }
 
-  /// Returns the addresses of agents that Mesos lists but the cluster file does not. The agent list
-  /// is long, so it is read only if the leader counts more agents than the cluster file accounts
-  /// for.
+  /// Returns the addresses of agents that Mesos lists but the cluster file does not. The list is
+  /// long, so it is read only if the leader counts more agents than the file accounts for.
   private func unlistedAgents(_ nodes: [NodeHealth]) async -> [String] {
     guard let leader = nodes.first(where: \.leadsMesos), let master = whole.node(leader.node)
     else { return [] }

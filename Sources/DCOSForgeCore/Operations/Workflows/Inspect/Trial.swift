@@ -7,7 +7,7 @@ import ForgePlanning
 import ForgePorts
 package import ForgeRedaction
 
-/// Runs a test task on every agent, for `diagnose --trial`.
+/// A trial task on every agent, for `diagnose --trial`.
 package struct Trial: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext

@@ -6,35 +6,33 @@ package import ForgeModel
 import ForgePorts
 import ForgeSupport
 
-/// Waits until a cluster reaches a given state of health.
+/// A wait until a cluster reaches a given state of health.
 package struct Wait: Sendable {
   package enum Goal: String, CaseIterable, Sendable {
-    /// Every check on every node passes.
+    /// The state in which every check on every node passes.
     case healthy
-    /// ZooKeeper is serving on every master, and there is exactly one leader.
+    /// The state in which ZooKeeper serves on every master, with exactly one leader.
     case quorum
-    /// Every check on every master passes.
+    /// The state in which every check on every master passes.
     case masters
-    /// Every check on every agent passes.
+    /// The state in which every check on every agent passes.
     case agents
   }
 
   private let reader: HealthReader
-  /// Whether the caller holds the cluster's lock, so that nobody can install a node meanwhile.
+  /// Whether the caller holds the lease, so that nobody can install a node meanwhile.
   var holdsLock = false
 
-  /// Prepares to poll the cluster's health. `deadline` is how long each node may take to respond to
-  /// one poll.
+  /// Creates a wait in which each node has `deadline` to respond to one poll.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil
   ) {
     reader = HealthReader(spec, keys: keys, context: context, nodeTimeout: deadline)
   }
 
-  /// Polls until the goal is reached, or until all of `nodes` are healthy if any are given, and
-  /// returns the last health reading. `seen` receives the status text whenever it changes, and
-  /// every minute. Throws an error of category `timeout` that contains the last status. A `timeout`
-  /// of zero allows one reading.
+  /// Polls until the goal is reached or, if `nodes` are given, until they are healthy. `seen`
+  /// receives the status whenever it changes, and every minute. A `timeout` of zero allows one
+  /// reading.
   package func until(
     _ goal: Goal, of nodes: [NodeSpec] = [], within timeout: Duration,
     seen: @escaping @Sendable (String) -> Void
@@ -86,7 +84,6 @@ package struct Wait: Sendable {
     }
   }
 
-  /// Returns the reason why the goal is not reached yet, or nil if it is reached.
   private static func unmetReason(
     _ goal: Goal, of selected: [NodeSpec], in health: ClusterHealth
   ) -> String? {

@@ -2,17 +2,15 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import Subprocess
 
-/// Probes web pages with the workstation's `curl`, to show whether a browser on the workstation
-/// could open them.
+/// A probe with `curl` of whether a browser on the workstation could open web pages.
 package struct WebCheck: Sendable {
-  /// This is the timeout for each page, in seconds.
+  /// The timeout for each page, in seconds.
   private static let limit = 5
 
   package init() {}
 
-  /// Probes all URLs concurrently without using any proxy, and returns the readings in the same
-  /// order. `sockets` maps a URL to the local Unix socket through which it is reached. Throws an
-  /// error of category `configuration` if `curl` cannot be run.
+  /// Probes the URLs concurrently without a proxy, and returns the results in the same order.
+  /// `sockets` maps a URL to the local Unix socket through which it is reached.
   package func ask(_ urls: [String], through sockets: [String: String] = [:])
     async throws(ForgeError) -> [HTTPResult]
   {
@@ -54,8 +52,7 @@ package struct WebCheck: Sendable {
 }
 
 extension HTTPResult {
-  /// This is true if the page is available. A redirect or a login prompt counts as available, but a
-  /// gateway error or any other HTTP error does not.
+  /// Whether the page is available, which includes a redirect or a login prompt.
   package var isAvailable: Bool {
     status == 0 && ((200..<400).contains(http) || [401, 403].contains(http))
   }

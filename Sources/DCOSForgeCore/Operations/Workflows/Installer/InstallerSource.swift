@@ -5,17 +5,15 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Selects the node from whose packages a DC/OS installer is rebuilt, and a second node to compare
-/// it with.
+/// The node from whose packages an installer is rebuilt, and a second node to compare it with.
 struct InstallerSource: Sendable {
   let node: NodeSpec
   private(set) var second: NodeSpec?
   let build: DCOSBuild
   private(set) var warnings: [String] = []
 
-  /// Selects the nodes, and prefers agents because masters are busier. If the operator names the
-  /// source node in `chosen`, a cluster with mixed DC/OS versions is accepted too, because its
-  /// unfinished upgrade may be the reason that the installer is needed.
+  /// Selects the nodes, preferring agents because masters are busier. With `chosen`, mixed DC/OS
+  /// versions are accepted, because the unfinished upgrade may be why the installer is needed.
   init(
     _ spec: ClusterSpec, chosen: NodeSpec?, connections: NodeConnections
   ) async throws(ForgeError) {

@@ -7,8 +7,7 @@ package import ForgePorts
 import ForgeState
 import ForgeSupport
 
-/// Builds a `dcos_generate_config.sh` from the packages on a running node, without changing
-/// anything on the nodes.
+/// The recovery of `dcos_generate_config.sh` from a running node's packages. It changes no node.
 package struct RecoverInstaller: Sendable {
   package struct Outcome: Sendable {
     package let path: String
@@ -23,18 +22,16 @@ package struct RecoverInstaller: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
   private let clock: any ForgeClock
-  /// The packages are read from this node. If it is nil, the first agent that responds is used.
+  /// The node to read, or nil for the first agent that responds.
   package var node: NodeSpec?
-  /// If this is true, the installer is recovered from one node's files even if no second node has
-  /// matching copies.
+  /// Whether to take one node's files even if no second node has matching copies.
   package var acceptsRisk = false
-  /// Receives a description of the current activity, the bytes done and the total bytes. Both
-  /// counts are 0 for an activity that is not measured in bytes.
+  /// A receiver of the activity and its done and total bytes, which are 0 if it is not measured.
   package var progress: @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
   package var warn: @Sendable (String) -> Void = { _ in }
 
-  /// A message lists at most this many files, except that files that need `--accept-risk` are
-  /// always listed in full.
+  /// The most files that a message lists. Files that need `--accept-risk` are always listed in
+  /// full.
   private static let maximumShownFiles = 20
 
   package init(
@@ -45,7 +42,7 @@ package struct RecoverInstaller: Sendable {
     self.clock = clock
   }
 
-  /// Writes the installer to `path`, and resumes any earlier run that was writing to the same path.
+  /// Writes the installer to `path`, resuming any earlier run to the same path.
   package func run(to path: String) async throws(ForgeError) -> Outcome {
     if let unsupported = spec.unsupported { throw unsupported }
     let parts = try InstallerParts(for: path)
@@ -105,8 +102,7 @@ package struct RecoverInstaller: Sendable {
     return packages
   }
 
-  /// Warns about package files that differ between the nodes. Throws if the source node's files may
-  /// have been modified, unless `--accept-risk` was given.
+  /// Warns about files that differ between the nodes, and throws if the source's may be modified.
   private func review(_ packages: [ComparedPackage], _ source: InstallerSource) throws(ForgeError) {
     func names(_ files: (ComparedPackage) -> [String]) -> [String] {
       packages.flatMap(files).map { $0.printable.shortened(to: 200) }

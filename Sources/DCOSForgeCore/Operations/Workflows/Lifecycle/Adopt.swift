@@ -8,24 +8,20 @@ import ForgePorts
 package import ForgeState
 import ForgeSupport
 
-/// Implements `adopt`, which rebuilds a lost state directory from the VMs' metadata and from the
-/// nodes themselves. For each node, it saves the SSH host key, authorizes the state directory's
-/// user key, and finally records that user key in the VM's metadata. This order lets the next run
-/// finish an interrupted one.
+/// The `adopt` command, which rebuilds a lost state directory from the VMs' metadata and the nodes.
+/// It saves a node's host key, authorizes the user key, and then records that key in the metadata.
+/// This order lets the next run finish an interrupted one.
 package struct Adopt: Sendable {
   private let spec: ClusterSpec
   private let stateDirectory: StateDirectory
   private let context: ForgeContext
   private let hasIdentity: Bool
 
-  /// This timeout applies to reading the host key, and to authorizing the user key.
   private static let taskTimeout = Duration.seconds(30)
-  /// A private SSH host key that is downloaded from a node may have at most this many bytes.
+  /// The size limit of a downloaded private host key, in bytes.
   private static let keySizeLimit = 16 * 1024
 
-  /// Prepares to adopt an existing cluster, which makes its nodes accessible from this state
-  /// directory. Pass true for `hasIdentity` if the context's shell logs in with the SSH key given
-  /// to `--identity`, instead of the state directory's own login key.
+  /// Creates the command. `hasIdentity` means that the shell logs in with the `--identity` key.
   package init(
     _ spec: ClusterSpec, stateDirectory: StateDirectory, context: ForgeContext, hasIdentity: Bool
   ) {
@@ -36,35 +32,30 @@ package struct Adopt: Sendable {
   }
 
   package struct Prepared: Sendable {
-    /// The plan has a step for each node whose SSH keys or generation (the number that each wipe
-    /// increments) are not recorded. With `--identity`, it also has one for each machine that
-    /// dcosforge did not create.
+    /// A step for each node whose SSH keys or generation are not recorded and, with `--identity`,
+    /// for each existing machine.
     package let plan: Plan
     fileprivate let userLine: String
     fileprivate let machines: [Machine]
-    /// Maps each node that has disks but no VM to the generation of those disks, if the state
-    /// directory has a different one. Each wipe of a node increments its generation.
+    /// The generation of each node that has disks but no VM, if the state directory has another.
     fileprivate let kept: [NodeName: Int]
   }
 
   fileprivate struct Machine: Sendable {
-    /// This is the node from the cluster file, but with the address from the VM's metadata, which
-    /// may differ.
+    /// The node with the address from the VM's metadata, which may differ from the cluster file's.
     var node: NodeSpec
     var record: DomainRecord
     var metadata: VMMetadata
-    /// This is the 32-byte public host key from the metadata, or nil if none is recorded.
+    /// The 32-byte public host key from the metadata.
     var hostKey: [UInt8]?
-    /// This is true if the state directory has both the VM's SSH host key and its generation (the
-    /// number that each wipe increments).
+    /// Whether the state directory has both the VM's host key and its generation.
     var isInStateDirectory: Bool
-    /// This is true if the metadata records the state directory's user key.
+    /// Whether the metadata records the state directory's user key.
     var acceptsUserKey: Bool
 
     var isIncomplete: Bool { record.disposableDiskReason != nil }
     var fingerprint: String { hostKey.map(HostKey.fingerprint(of:)) ?? "unknown" }
 
-    /// Returns the reason why the node must be adopted, or nil if it needs no adoption.
     var adoptionReason: String? {
       if isIncomplete {
         return isInStateDirectory
@@ -80,9 +71,7 @@ package struct Adopt: Sendable {
 
   // MARK: Planning
 
-  /// Plans the adoption, and creates missing or corrupt local keys unless this is a dry run. Throws
-  /// a `refused` error if no domain has the cluster's metadata, and a `configuration` error if no
-  /// key is available that the nodes accept.
+  /// Plans the adoption, and creates missing or corrupt local keys unless this is a dry run.
   package func prepare(isDryRun: Bool = false) async throws(ForgeError) -> Prepared {
     if !isDryRun { try stateDirectory.removeCorruptFiles(of: spec.nodes) }
     let observed = try await Observer.readHypervisorObjects(of: spec, context)
@@ -135,8 +124,7 @@ package struct Adopt: Sendable {
     return Prepared(plan: plan, userLine: keys.userPublicLine, machines: machines, kept: kept)
   }
 
-  /// Returns the latest generation (the number that each wipe increments) of each node that has
-  /// disks but no VM. Nodes for which the state directory already has that generation are omitted.
+  /// Returns the latest generation of each node with disks but no VM, if not already recorded.
   private func keptGenerations(
     _ observed: ObservedCluster, _ identity: ClusterIdentity, _ keys: ClusterKeys
   ) -> [NodeName: Int] {
@@ -156,8 +144,7 @@ package struct Adopt: Sendable {
     }
   }
 
-  /// Returns the node's VM with its metadata, and whether the state directory already has its SSH
-  /// keys. Returns nil if the node has no VM, or if an unfinished wipe is about to replace it.
+  /// Returns the node's VM, or nil if it has none or an unfinished wipe is about to replace it.
   private func machine(
     of node: NodeSpec, _ identity: ClusterIdentity, _ domains: [DomainRecord], _ keys: ClusterKeys
   ) -> Machine? {
@@ -179,7 +166,6 @@ package struct Adopt: Sendable {
     return machine
   }
 
-  /// Explains why some nodes cannot be adopted.
   private func warnings(
     _ identity: ClusterIdentity, _ domains: [DomainRecord], _ keys: ClusterKeys
   ) -> [String] {
@@ -208,8 +194,7 @@ package struct Adopt: Sendable {
 
   // MARK: Adopting
 
-  /// Makes the nodes accessible from this state directory, in parallel, by storing their SSH host
-  /// keys and authorizing the login key. A failure on a node is returned in the report, not thrown.
+  /// Adopts the nodes in parallel. A failure on a node is returned in the report, not thrown.
   package func run(_ prepared: Prepared, delegate: some RunDelegate) async throws -> RunReport {
     let connections = NodeConnections(spec, keys: prepared.plannedKeys, shell: context.shell)
     let machines = Dictionary(prepared.machines.map { ($0.node.name, $0) }) { first, _ in first }
@@ -239,8 +224,7 @@ package struct Adopt: Sendable {
     return report
   }
 
-  /// Authorizes the user key on a machine that dcosforge did not create, and marks the machine as a
-  /// node of this cluster. Throws if the machine already belongs to another cluster.
+  /// Authorizes the user key on an existing machine, and marks it as a node of this cluster.
   private func claim(
     _ node: NodeSpec, _ userLine: String, _ connections: NodeConnections
   ) async throws(ForgeError) -> StepOutcome {
@@ -270,8 +254,8 @@ package struct Adopt: Sendable {
   ) async throws(ForgeError) -> StepOutcome {
     let name = machine.node.name
     if machine.isIncomplete {
-      // Restore the node's wipe counter in the state directory, because it is part of the names of
-      // the data disks.
+      // The generation is restored in the state directory, because it is part of the names of the
+      // data disks.
       try stateDirectory.advanceGenerations(past: [
         name: machine.metadata.generation - (machine.metadata.isReimaging ? 1 : 0)
       ])
@@ -299,7 +283,6 @@ package struct Adopt: Sendable {
     }
   }
 
-  /// Downloads the host key from the node, unless the state directory already has it.
   private func hostKey(
     of machine: Machine, _ connections: NodeConnections
   ) async throws(ForgeError) -> KeyPair {
@@ -324,8 +307,8 @@ package struct Adopt: Sendable {
     return key
   }
 
-  /// Authorizes the user key on the node and then records it in the VM's metadata, so that the
-  /// metadata never lists a key that the node does not accept.
+  /// Authorizes the user key and only then records it, so that the VM's metadata never lists a key
+  /// that the node does not accept.
   private func authorize(
     _ line: String, on machine: Machine, _ connections: NodeConnections
   ) async throws(ForgeError) -> String {
@@ -366,8 +349,7 @@ package struct Adopt: Sendable {
 }
 
 extension Adopt.Prepared {
-  /// Returns the SSH keys with which the adoption connects to the nodes. The host keys are those in
-  /// the VMs' metadata.
+  /// The keys with which the adoption connects. The host keys come from the VMs' metadata.
   fileprivate var plannedKeys: ClusterKeys {
     var keys = ClusterKeys(userPublicLine: userLine, hosts: [:])
     for machine in machines {

@@ -5,8 +5,7 @@ package import ForgePlanning
 import ForgePorts
 
 extension ClusterOwnership {
-  /// Checks whether the VMs with the cluster's name belong to this cluster file and state
-  /// directory. If there are no VMs, it checks the disks that earlier VMs left in the pools.
+  /// Checks whether the cluster's VMs, or else kept disks, belong to this file and state directory.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
   ) async throws(ForgeError) -> ClusterOwnership {

@@ -4,25 +4,24 @@ package import ForgeModel
 package import ForgePlanning
 import ForgePorts
 
-/// Removes all of a cluster's VMs, volumes, pools and networks from its hypervisors.
+/// The removal of a cluster's VMs, volumes, pools and networks from its hypervisors.
 package struct Destroy: Sendable {
   private let identity: ClusterIdentity
   private let context: ForgeContext
   private let keepsImage: Bool
-  /// These SSH keys for the nodes are optional. Without them, the confirmation prompt cannot name
-  /// the apps whose persistent volumes will be erased.
+  /// The keys without which the prompt cannot name the apps whose persistent volumes will be
+  /// erased.
   package var keys = ClusterKeys(userPublicLine: "", hosts: [:])
 
-  /// If `keepingImage` is true, the pools are kept, with their base images and prepared layers
-  /// (backing images with preinstalled software).
+  /// Creates the command. `keepingImage` keeps the pools with their base images and prepared
+  /// layers.
   package init(_ spec: ClusterSpec, context: ForgeContext, keepingImage: Bool = false) {
     self.identity = ClusterIdentity(spec)
     self.context = context
     self.keepsImage = keepingImage
   }
 
-  /// Describes each of the cluster's objects that would be removed from the hypervisors. The list
-  /// is empty if nothing is left.
+  /// Returns a description of each object that would be removed.
   package func inventory() async throws(ForgeError) -> [String] {
     let observed = try await Observer.readHypervisorObjects(of: identity.spec, context)
     return context.hypervisors.names.flatMap { name in
@@ -54,8 +53,7 @@ package struct Destroy: Sendable {
       context: context)
   }
 
-  /// Returns the plan without running it. Unlike ``run(delegate:)``, this does not start an
-  /// inactive pool.
+  /// Returns the plan. Unlike ``run(delegate:)``, it does not start an inactive pool.
   package func plan() async throws(ForgeError) -> Plan {
     guard try await !inventory().isEmpty else { return Plan(steps: []) }
     var plan = try await workflow.plan()
@@ -68,10 +66,8 @@ package struct Destroy: Sendable {
     return plan
   }
 
-  /// Removes everything that ``inventory()`` lists, verifies that nothing is left, and returns the
-  /// descriptions of the removed objects. Throws an error of category `refused`, before removing
-  /// anything, if a pool contains volumes that do not belong to the cluster, or if another domain
-  /// uses one of the cluster's volumes.
+  /// Removes and returns everything that ``inventory()`` lists. Refuses before removing anything if
+  /// a pool contains foreign volumes, or if another domain uses one of the cluster's volumes.
   @discardableResult
   package func run(delegate: some RunDelegate) async throws -> [String] {
     // A pool's volumes can be listed only while the pool is active.
@@ -91,9 +87,8 @@ package struct Destroy: Sendable {
     return removed
   }
 
-  /// Starts the cluster's pool, or removes the pool if it cannot start and the cluster has no VMs
-  /// on that hypervisor. A failed `up` may have left a pool whose directory cannot be created. Such
-  /// a pool contains nothing.
+  /// Starts the cluster's pool, or removes it if it cannot start and the cluster has no VMs there.
+  /// A failed `up` may have left a pool whose directory cannot be created. Such a pool is empty.
   private func startPool(on name: String) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(name)
     do throws(ForgeError) {

@@ -4,8 +4,7 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// Lists and deletes kept disks, which are the unattached disks that retired agents, replaced VMs
-/// and restored snapshots have left behind.
+/// The unattached disks that retired agents, replaced VMs and restored snapshots left behind.
 package struct KeptDisks: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
@@ -15,9 +14,8 @@ package struct KeptDisks: Sendable {
     self.context = context
   }
 
-  /// Returns the cluster's unattached disks, and the prepared layers (backing images) that no disk
-  /// uses. With `keys`, the new VMs are asked whether an undo would erase anything. Throws an error
-  /// of category `refused` if a pool that may contain such disks cannot be listed.
+  /// Returns the kept disks and the unused prepared layers, or throws if a pool cannot be listed.
+  /// With `keys`, the new VMs are asked whether an undo would erase anything.
   package func list(
     keys: ClusterKeys = ClusterKeys(userPublicLine: "", hosts: [:]),
     warn: (String) -> Void = { _ in }
@@ -51,10 +49,8 @@ package struct KeptDisks: Sendable {
     }
   }
 
-  /// Erases the unattached disks that `names` selects by volume name or node name. If `names` is
-  /// nil, all of the cluster's unattached disks are erased, but no prepared layers (backing
-  /// images). An agent is marked gone in Mesos when its last disk is erased. `keys` are needed to
-  /// reach the masters for that.
+  /// Erases the kept disks with these volume or node names. Nil erases them all, but no layers. An
+  /// agent is marked gone in Mesos when its last disk is erased, which needs `keys`.
   package func delete(_ names: [String]?, keys: ClusterKeys, delegate: some RunDelegate)
     async throws
   {

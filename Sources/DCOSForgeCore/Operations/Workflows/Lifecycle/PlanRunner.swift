@@ -5,8 +5,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSteps
 
-/// Confirms a plan with the operator and runs it. The operator is asked once per command. After
-/// that, the run may destroy or interrupt only what the operator agreed to.
+/// A runner of plans that asks the operator once per command. After that, the run may destroy or
+/// interrupt only what the operator agreed to.
 struct PlanRunner: Sendable {
   var context: ForgeContext
   private let delegate: any RunDelegate
@@ -16,16 +16,13 @@ struct PlanRunner: Sendable {
     self.delegate = delegate
   }
 
-  /// Confirms the plan with the operator and runs it. If the plan is refused, the first reason is
-  /// thrown. A failed step is returned in the report, not thrown.
+  /// Confirms and runs the plan. A refusal is thrown, but a failed step is returned in the report.
   func run(_ proposed: PreparedRun) async throws -> RunReport {
     let (confirmed, consent) = try await confirm(proposed)
     return try await apply(confirmed, within: consent)
   }
 
-  /// Shows what the plan destroys or interrupts, and asks the operator if necessary. Returns the
-  /// plan to run and the losses that the operator agreed to. After a prompt, the returned plan is a
-  /// fresh one.
+  /// Shows the plan's losses and asks if necessary. After a prompt, it returns a fresh plan.
   func confirm(_ prepared: PreparedRun) async throws(ForgeError) -> (PreparedRun, Consent) {
     let plan = prepared.plan
     let losses = plan.losses
@@ -55,7 +52,7 @@ struct PlanRunner: Sendable {
     return delegate.isPreapproved ? .allButErasures : .allButData
   }
 
-  /// Runs a confirmed plan while the delegate shows the progress and handles Ctrl-C.
+  /// Runs a confirmed plan while the delegate shows progress and handles Ctrl-C.
   func apply(_ prepared: PreparedRun, within consent: Consent) async throws -> RunReport {
     let report = try await delegate.supervise { show in
       try await execute(prepared, within: consent, show: show)
@@ -84,9 +81,8 @@ struct PlanRunner: Sendable {
     return second
   }
 
-  /// Runs a plan of `adopt`, which is not allowed to destroy or interrupt anything. `adopt`
-  /// supplies its own plan and steps, because normal planning uses `Observer`, which needs the SSH
-  /// keys that `adopt` recovers.
+  /// Runs a plan of `adopt`, which may not destroy or interrupt anything. `adopt` supplies its own
+  /// plan and steps, because `Observer` needs the SSH keys that `adopt` recovers.
   func runAdoption(
     _ plan: Plan, of spec: ClusterSpec, over connections: NodeConnections,
     perform: @escaping Engine.Performer
@@ -100,7 +96,7 @@ struct PlanRunner: Sendable {
     }
   }
 
-  /// Runs the plan's steps, and returns their report with the nodes that a wipe has taken hold of.
+  /// Runs the steps, and returns their report with the nodes that a wipe has taken hold of.
   private func executeOnce(
     _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
   ) async throws(ForgeError) -> (RunReport, held: Set<NodeName>) {
@@ -127,8 +123,8 @@ struct PlanRunner: Sendable {
     return (report, commit.nodes)
   }
 
-  /// Returns the agents to service that a stopped or failed wipe has drained, but not taken. After
-  /// a kill, the next `up`, `start` or `repair` does that.
+  /// Reactivates the agents that a stopped or failed wipe has drained but not taken. After a kill,
+  /// the next `up`, `start` or `repair` does that.
   private func reactivateUntouchedAgents(
     after report: RunReport, of prepared: PreparedRun, show: @Sendable (Plan) -> Void
   ) async -> [StepRecord] {
@@ -186,7 +182,6 @@ struct PlanRunner: Sendable {
       closing: prepared.connections)
   }
 
-  /// Closes the connections and throws if the plan must not run.
   private func check(
     _ plan: Plan, of command: Command, within consent: Consent?,
     closing connections: NodeConnections

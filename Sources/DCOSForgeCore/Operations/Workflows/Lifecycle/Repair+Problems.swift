@@ -9,18 +9,18 @@ import ForgePorts
 import ForgeRedaction
 
 extension Repair {
-  /// One round of `repair` reads the journals of at most this many nodes.
+  /// The most nodes whose journals one round reads.
   private static let diagnosedNodes = 10
 
-  /// Finds the cluster's problems without changing anything. Returns nil if the cluster does not
-  /// exist, and an empty list only if the cluster is healthy.
+  /// Returns the problems, which are none only if the cluster is healthy, or nil if it does not
+  /// exist. Nothing is changed.
   package func problems() async throws(ForgeError) -> [Problem]? {
     var repair = self
     return try await repair.findProblems(awaitingShutdowns: false)
   }
 
-  /// Returns ``problems()``, or if a hypervisor is unreachable, its error and what
-  /// `repair --auto` would start on the others.
+  /// Returns ``problems()`` or, if a hypervisor is unreachable, its error and what `repair --auto`
+  /// would start on the others.
   package func reachableProblems() async throws(ForgeError) -> ([Problem]?, skipped: ForgeError?) {
     do throws(ForgeError) {
       return (try await problems(), nil)
@@ -71,9 +71,7 @@ extension Repair {
     }
   }
 
-  /// Returns `problems` together with those inside running nodes, such as wrong clocks or corrupt
-  /// data. If there are none of either kind but the cluster is unhealthy, returns the root cause
-  /// that `status` reports.
+  /// Returns `problems` and those inside running nodes, or else an unhealthy cluster's root cause.
   private func healthProblems(_ plan: Plan, besides problems: [Problem]) async -> [Problem] {
     let diagnoses = await Diagnose(
       wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
@@ -109,14 +107,12 @@ extension Repair {
     ]
   }
 
-  /// Returns the remedies of the first diagnosis that does not simply advise running `repair`
-  /// again.
+  /// Returns the remedies of the first diagnosis that does not advise `repair` again.
   private static func manualRemedies(_ diagnoses: [Diagnosis]) -> [Remedy]? {
     diagnoses.map(\.next).first { $0.first?.command != Remedy.repair.command }
   }
 
-  /// Returns the problems inside nodes: clocks that disagree, and data that ZooKeeper or Mesos
-  /// cannot use.
+  /// Returns the clocks that disagree, and the data that ZooKeeper or Mesos cannot use.
   private func nodeProblems(_ diagnoses: [Diagnosis]) async -> [Problem] {
     let health = diagnoses[0].health
     var problems = clockProblems(health)
@@ -146,10 +142,9 @@ extension Repair {
       + (LostReplicas(health.nodes).map { [logProblem($0, first: onMasters)] } ?? [])
   }
 
-  /// Returns a problem for each node whose clock must be stepped. If the nodes agree with each
-  /// other but not with the workstation, that counts only if the workstation is synchronized by NTP
-  /// and the nodes are behind it. A pause can only make a clock fall behind, so if the nodes are
-  /// ahead, the workstation may have been paused.
+  /// Returns a problem for each node whose clock must be stepped. A difference from the workstation
+  /// alone counts only if NTP synchronizes it and the nodes are behind. If they are ahead, the
+  /// workstation may have been paused, which only makes a clock fall behind.
   private func clockProblems(_ health: ClusterHealth) -> [Problem] {
     let trustsWorkstation =
       wanted.workstation?.isClockSynchronised == true && health.isBehindWorkstation
@@ -176,9 +171,8 @@ extension Repair {
       }
   }
 
-  /// Checks the given masters for partially written ZooKeeper epoch files. Returns nil if none of
-  /// them has any. This least invasive repair is tried first, because it may restore the quorum for
-  /// the other masters.
+  /// Checks the masters for partially written ZooKeeper epoch files, and returns nil if none has
+  /// any. This least invasive repair comes first, because it may restore the quorum for the others.
   private func epochProblems(on torn: [NodeName]) async -> [Problem]? {
     var problems: [Problem] = []
     for master in torn.compactMap(wanted.spec.node) {
@@ -199,8 +193,8 @@ extension Repair {
     }
   }
 
-  /// Returns a problem, with its repair, for each master in `torn`, whose ZooKeeper cannot load its
-  /// data. `first` contains any remedies that other masters need before these can be repaired.
+  /// Returns a problem for each master in `torn`, whose ZooKeeper cannot load its data. `first`
+  /// contains any remedies that other masters need beforehand.
   private func zooKeeperProblems(on torn: [NodeName], _ health: ClusterHealth, first: [Remedy]?)
     -> [Problem]
   {
@@ -255,10 +249,10 @@ extension Repair {
     return problem
   }
 
-  /// Returns the problem of an agent that cannot use its Mesos ID. Registering with a new ID is
-  /// offered only if the agent runs no task, because otherwise the tasks would be lost. Marathon
-  /// 1.8 and later releases its reservations on an agent that is marked gone, and destroys their
-  /// volumes once they are offered again (`InstanceUpdater.scala`).
+  /// Returns the problem of an agent that cannot use its Mesos ID. A new ID is offered only if the
+  /// agent runs no task, which would be lost. Marathon 1.8 and later releases its reservations on
+  /// an agent marked gone, and destroys their volumes once they are offered again
+  /// (`InstanceUpdater.scala`).
   private func agentProblem(
     _ kind: Problem.Kind, _ fault: KnownFault, on agent: NodeSpec
   ) async -> Problem {

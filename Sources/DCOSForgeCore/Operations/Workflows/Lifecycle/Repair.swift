@@ -5,13 +5,11 @@ package import ForgeModel
 package import ForgePlanning
 import ForgePorts
 
-/// Finds where a cluster has drifted from what dcosforge created, and repairs whatever it can
-/// without losing the quorum.
+/// The `repair` command, which fixes whatever it can in a cluster without losing the quorum.
 package struct Repair: Sendable {
-  /// This workflow plans the repairs that act on VMs. Other kinds of repair use a copy of its
-  /// request with a different action.
+  /// The workflow for repairs of VMs. Other repairs copy its request with a different action.
   private(set) var workflow: Workflow
-  /// This is the observed state of the cluster in which the most recent problems were found.
+  /// The state in which the most recent problems were found.
   var observed: ObservedCluster?
 
   package init(
@@ -26,8 +24,8 @@ package struct Repair: Sendable {
   var wanted: WantedCluster { workflow.wanted }
   var context: ForgeContext { workflow.context }
 
-  /// Finds the cluster's problems and repairs them. Returns nil if there are none. `list` receives
-  /// the problems at the start, and again before each round that repairs new ones.
+  /// Finds and repairs the problems, and returns nil if there are none. `list` receives them at the
+  /// start, and again before each round that repairs new ones.
   package func run(
     delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
   ) async throws -> RunReport? {
@@ -46,8 +44,7 @@ package struct Repair: Sendable {
     return try await repair.run(found, delegate: delegate, list: list)
   }
 
-  /// Returns the plan for the first round of repairs only, because the later rounds depend on its
-  /// outcome.
+  /// Returns the plan for the first round only, because later rounds depend on its outcome.
   package func plan() async throws(ForgeError) -> Plan {
     var repair = self
     let problems: [Problem]
@@ -70,18 +67,16 @@ package struct Repair: Sendable {
     return plan
   }
 
-  /// Prepares a round that starts stopped VMs, which is the only repair possible while one of
-  /// several hypervisors is unreachable. Returns nil for any other error, or if no VM needs
-  /// starting.
+  /// Prepares to start stopped VMs, the only possible repair while one of several hypervisors is
+  /// unreachable. Returns nil for any other error, or if no VM needs starting.
   func startRound(despite error: ForgeError) async throws(ForgeError) -> PreparedRun? {
     guard error.needs(.startHypervisor), wanted.spec.hypervisors.count > 1 else { return nil }
     let start = try await prepare(.start)
     return start.plan.steps.isEmpty ? nil : start
   }
 
-  /// Alternates between repairing and observing until the cluster is healthy, and returns the
-  /// report of the last round of repairs. Each problem is tried once. Throws an error of category
-  /// `refused` when only manual repairs remain.
+  /// Repairs and observes in turn until the cluster is healthy, and returns the last round's
+  /// report. Each problem is tried once. Throws when only manual repairs remain.
   func run(
     _ first: [Problem], delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
   ) async throws -> RunReport {
@@ -130,7 +125,7 @@ package struct Repair: Sendable {
     }
   }
 
-  /// Returns the plan for the next round of repairs, and the problems that it repairs.
+  /// Returns the next round's plan and the problems that it repairs.
   private func nextRound(_ fresh: [Problem], among all: [Problem], _ delegate: (any RunDelegate)?)
     async throws(ForgeError) -> (PreparedRun, [Problem])
   {
@@ -157,8 +152,8 @@ package struct Repair: Sendable {
     return try await Workflow(request, wanted, context: context).prepare(reusing: observed)
   }
 
-  /// Returns true if `repair` must start the stopped VMs before it plans any other repair, because
-  /// a combined plan would be refused or would time out.
+  /// Returns whether stopped VMs must start first, because a combined plan would be refused or time
+  /// out.
   private func mustStartFirst(among problems: [Problem]) async throws(ForgeError) -> Bool {
     if problems.contains(where: { ![.start, .make].contains($0.resolution) }) { return true }
     return try await !workflow.prepare(reusing: observed).closeConnections().refusals.isEmpty

@@ -3,9 +3,8 @@ package import ForgeModel
 import ForgePlanning
 
 extension Workflow {
-  /// Runs `wipe --keep-data-disks`, which asks for confirmation once and then replaces the system
-  /// disk of one agent at a time. Returns the last agent's report. After a failure, `stopped`
-  /// receives the command line that resumes the wipe.
+  /// Runs `wipe --keep-data-disks` one agent at a time, and returns the last agent's report. It
+  /// asks for confirmation once. After a failure, `stopped` receives the command that resumes it.
   package func runAgentByAgent(
     delegate: some RunDelegate, stopped: (Remedy) -> Void = { _ in }
   ) async throws -> RunReport? {

@@ -2,28 +2,26 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// Tells how the operator approved a plan. A declined confirmation has no case here, because it is
-/// thrown as an error.
+/// The way in which the operator approved a plan. Declining is thrown as an error.
 package enum Approval: Sendable {
-  /// The operator passed `--yes`, so no time has passed since planning.
+  /// Approval by `--yes`, so that no time has passed since planning.
   case preapproved
-  /// The operator typed an answer, and the cluster may have changed in the meantime.
+  /// A typed answer, before which the cluster may have changed.
   case confirmedAtPrompt
 }
 
-/// Gives a run access to the terminal and the state directory. The simulation has its own delegate,
-/// so that `rehearse` and the tests run the same code as a real command.
+/// A run's access to the terminal and the state directory. The simulation has its own delegate, so
+/// that `rehearse` and the tests run the same code as a real command.
 package protocol RunDelegate: Sendable {
   typealias Run = @Sendable (_ show: @escaping @Sendable (Plan) -> Void) async throws -> RunReport
 
-  /// This is true if an operator is at a terminal and did not pass `--yes`.
+  /// Whether an operator is at a terminal and did not pass `--yes`.
   var isAttended: Bool { get }
 
-  /// This is true if the operator passed `--yes` to dcosforge.
+  /// Whether the operator passed `--yes`.
   var isPreapproved: Bool { get }
 
-  /// This is false if the operator cannot approve a plan, so that asking for confirmation is
-  /// certain to throw.
+  /// Whether the operator can approve a plan. If not, ``confirm(_:)`` is certain to throw.
   var canConfirm: Bool { get }
 
   func showRefusals(of plan: Plan)
@@ -33,20 +31,16 @@ package protocol RunDelegate: Sendable {
   /// Throws unless the operator agrees to the plan.
   func confirm(_ plan: Plan) async throws(ForgeError) -> Approval
 
-  /// Returns the SSH keys that the cluster will have once each node has gone past its generation in
-  /// `generations`, without changing any generation.
+  /// Returns the SSH keys for the generations after these, without changing any generation.
   func nextKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
-  /// Sets each node's generation to one more than its value in `generations`. The change must be on
-  /// disk before this returns.
+  /// Sets each node's generation to one more than the given one, on disk before returning.
   func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError)
 
-  /// Undoes a wipe's increment of each node's wipe counter by setting it to the value in
-  /// `generations`, and returns the cluster's SSH keys for those values. The change must be on disk
-  /// before this returns.
+  /// Sets the nodes back to these generations, on disk before returning, and returns their SSH
+  /// keys.
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
-  /// Executes `run`, so that the delegate can display its progress. `run` passes its plan to the
-  /// closure that it receives before the first step starts.
+  /// Executes `run` and displays its progress. `run` shows its plan before the first step starts.
   func supervise(_ run: @escaping Run) async throws -> RunReport
 }
 

@@ -5,8 +5,7 @@ package import ForgeModel
 package import ForgePlanning
 import ForgePorts
 
-/// Implements the `snapshot` commands, each as a sequence of runs, such as stopping the VMs and
-/// then taking their snapshots.
+/// The `snapshot` commands, each of which is a sequence of runs.
 package struct Snapshots: Sendable {
   private let wanted: WantedCluster
   private let context: ForgeContext
@@ -23,8 +22,8 @@ package struct Snapshots: Sendable {
     .snapshots
   }
 
-  /// Shuts the cluster down, creates a snapshot of every VM, and starts the VMs again. After any
-  /// failure, the partial snapshot is deleted and the VMs are still started again.
+  /// Stops the VMs, snapshots them and starts them again. After a failure, the partial snapshot is
+  /// deleted and the VMs still start.
   package func create(_ name: String, delegate: some RunDelegate) async throws {
     let id = SnapshotRecord.name(for: name, at: context.clock.wallMilliseconds)
     let runner = PlanRunner(context, delegate)
@@ -65,7 +64,6 @@ package struct Snapshots: Sendable {
       note: "they accept the snapshot's ssh.authorized_keys until the next \(dcosforge: "up")")
   }
 
-  /// Waits until the cluster is healthy again after `create` or `restore`.
   package func awaitHealth(
     within limit: Duration, seen: @escaping @Sendable (String) -> Void = { _ in }
   )

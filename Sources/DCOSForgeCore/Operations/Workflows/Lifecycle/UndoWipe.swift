@@ -5,9 +5,8 @@ import ForgePlanning
 import ForgePorts
 
 extension Workflow {
-  /// Implements `wipe --undo`, which returns the request's nodes to their old disks and starts
-  /// them. It can be interrupted at any point and repeated, because it does not modify the old
-  /// disks.
+  /// Returns the request's nodes to their old disks and starts them, for `wipe --undo`. It can be
+  /// interrupted at any point and repeated, because it does not modify the old disks.
   package func undoWipe(delegate: some RunDelegate) async throws -> RunReport {
     let runner = PlanRunner(context, delegate)
     let (prepared, consent) = try await runner.confirm(try await prepare())
@@ -21,9 +20,9 @@ extension Workflow {
     }
     var wanted = wanted
     let generations = prepared.plan.restoredGenerations
-    // The old generations  are restored in the state directory before the VMs'
-    // metadata is updated, because a pending replacement in that metadata has no effect unless the
-    // state directory has a later generation.
+    // The old generations are restored in the state directory before the VMs' metadata is updated,
+    // because a pending replacement in that metadata has no effect unless the state directory has a
+    // later generation.
     wanted.keys = try delegate.restoreKeys(of: generations)
     for var vm in prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
     where vm.metadata.isPendingReplacement && generations[vm.metadata.node] != nil {

@@ -3,14 +3,12 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
 
-/// Plans, confirms and runs the request of any command that changes a cluster. ``run(delegate:)``
-/// shows the phases of a run in order, and `ConvergencePlanner.steps()` lists the steps of `up` and
-/// `wipe`.
+/// The planning, confirmation and run of any command that changes a cluster. ``run(delegate:)``
+/// shows the phases in order, and `ConvergencePlanner.steps()` lists the steps of `up` and `wipe`.
 package struct Workflow: Sendable {
   let request: Request
   var replacement: Replacement
-  /// This is the desired state of the cluster. Its SSH host keys are replaced once a wipe has taken
-  /// hold.
+  /// The desired cluster, whose SSH host keys are replaced once a wipe has taken hold.
   var wanted: WantedCluster
   let context: ForgeContext
 
@@ -28,13 +26,11 @@ package struct Workflow: Sendable {
     if wanted.spec.network.mode == .bridge { self.wanted.workstation = wanted.workstation }
   }
 
-  /// Returns the plan without changing the cluster.
   package func plan() async throws(ForgeError) -> Plan {
     try await prepare(awaitingShutdowns: false).closeConnections()
   }
 
-  /// Plans the request, confirms it with the operator and runs it. If the plan is refused, the
-  /// first reason is thrown. A failed step is returned in the report, not thrown.
+  /// Plans, confirms and runs the request. A refusal is thrown, but a failed step is in the report.
   package func run(delegate: some RunDelegate) async throws -> RunReport {
     let runner = PlanRunner(context, delegate)
     // 1. Read the hypervisors and the nodes, and plan what differs from the cluster file.
@@ -49,8 +45,7 @@ package struct Workflow: Sendable {
     return try await runner.apply(confirmed, within: consent)
   }
 
-  /// Reads the cluster's current state and plans the request. The SSH connections to the nodes stay
-  /// open for running the plan.
+  /// Observes the cluster and plans the request, leaving the SSH connections open for the run.
   func prepare(
     reusing earlier: ObservedCluster? = nil, awaitingShutdowns: Bool = true, canConfirm: Bool = true
   ) async throws(ForgeError) -> PreparedRun {
@@ -121,8 +116,7 @@ package struct Workflow: Sendable {
   }
 }
 
-/// Keeps a plan that is ready to run, together with the cluster state that it was made from and the
-/// open SSH connections to the nodes.
+/// A plan that is ready to run, with the state that it was made from and the open SSH connections.
 struct PreparedRun: Sendable {
   var workflow: Workflow
   let observed: ObservedCluster
@@ -131,17 +125,14 @@ struct PreparedRun: Sendable {
   var connections: NodeConnections
   let servedInstaller: SHA256Sum?
 
-  /// Closes the connections to the nodes and returns the plan, for a caller that shows the plan
-  /// without running it.
   @discardableResult
   func closeConnections() async -> Plan {
     await connections.close()
     return plan
   }
 
-  /// Plans again with new VMs for the nodes that nothing else can repair, so that `up` and `repair`
-  /// can offer that replacement. Returns this run unchanged if there are no such nodes, or if the
-  /// command is `wipe`.
+  /// Plans again with new VMs for nodes that nothing else can repair, for `up` and `repair` to
+  /// offer.
   func replacingBrokenVMs(_ delegate: (any RunDelegate)?) async throws(ForgeError) -> PreparedRun {
     guard !plan.nodesNeedingNewVM.isEmpty, workflow.request.command != .wipe else { return self }
     await closeConnections()
@@ -153,8 +144,6 @@ struct PreparedRun: Sendable {
 }
 
 extension WantedCluster {
-  /// Downloads the missing input file, and returns a copy of the desired cluster that includes it.
-  /// Throws an error of category `configuration` if the file cannot be downloaded.
   fileprivate func downloading(
     _ missing: (file: InputFile, reason: MissingFile), _ planner: Planner, _ context: ForgeContext
   ) async throws(ForgeError) -> WantedCluster {

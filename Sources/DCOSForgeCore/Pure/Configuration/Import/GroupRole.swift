@@ -1,20 +1,18 @@
 import ForgeModel
 
-/// Represents the node role that the name of an Ansible inventory group implies for the group's
-/// hosts.
+/// The node role that the name of an Ansible inventory group implies for its hosts.
 struct GroupRole: Hashable {
-  /// Ranks how reliably a group's name implies a role. A host takes its role from its
-  /// highest-ranked group, so that `agents` may contain `agents_public`.
+  /// The reliability with which a name implies a role. A host takes its role from its most certain
+  /// group, so that `agents` may contain `agents_public`.
   enum Certainty: Comparable {
-    /// The Ansible group's name is generic, such as `nodes`, and the group may contain all
-    /// machines.
+    /// A generic name such as `nodes`, whose group may contain all machines.
     case anyNode
-    /// The Ansible group's name contains "bootstrap". This is weak evidence of a host's role,
-    /// because a bootstrap node may also be a master or an agent.
+    /// A name with "bootstrap", which is weak evidence because that node may also be a master or
+    /// agent.
     case bootstrap
     case anyAgent
     case named
-    /// The name is one of the groups in inventory.example of dcos/dcos-ansible.
+    /// One of the groups in inventory.example of dcos/dcos-ansible.
     case exact
   }
 
@@ -26,8 +24,7 @@ struct GroupRole: Hashable {
     self.certainty = certainty
   }
 
-  /// Infers the role from a group's name. Returns nil if the name implies no role or contains
-  /// unrelated words. For example, `jenkins_slaves` is not a group of DC/OS agents.
+  /// Infers the role from a name without unrelated words. `jenkins_slaves` implies none.
   init?(group: String) {
     let exact: [String: NodeRole] = [
       "masters": .master, "agents_private": .agent, "agents_public": .publicAgent,

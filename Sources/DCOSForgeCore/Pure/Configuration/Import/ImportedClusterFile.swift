@@ -1,19 +1,18 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Generates the cluster file that `import` writes.
+/// The cluster file that `import` writes.
 package struct ImportedClusterFile: Sendable {
   package let name: String
   package let text: String
   package let imported: ImportedSpec
-  /// These are the imported nodes, with only those Mesos attributes that are valid in a cluster
-  /// file.
+  /// The nodes, with only those Mesos attributes that are valid in a cluster file.
   package private(set) var nodes: [NodeSpec] = []
-  /// Each message names one attribute that was omitted because it is invalid in a cluster file.
+  /// A message for each attribute that was omitted as invalid.
   package private(set) var omissions: [String] = []
 
-  /// Generates the file for an imported cluster. `title` is DC/OS's `cluster_name`, and `docker` is
-  /// the version of docker-ce on the masters.
+  /// Creates the file. `title` is DC/OS's `cluster_name`, and `docker` the masters' docker-ce
+  /// version.
   package init(
     title: String, _ imported: ImportedSpec, version: DCOSVersion, docker: String,
     nodes: [NodeSpec]
@@ -51,8 +50,7 @@ package struct ImportedClusterFile: Sendable {
       + ClusterFileText.yaml(settings.adding([.init(name: "nodes", value: .array(entries))]))
   }
 
-  /// Returns the short hostname as the node's name, or a name built from the role and address if
-  /// the hostname is unusable.
+  /// Returns the short hostname if it is usable, or else a name from the role and address.
   package static func name(hostname: String, role: NodeRole, address: IPv4Address?) -> NodeName {
     let texts = [
       String(hostname.prefix { $0 != "." }),
@@ -66,13 +64,12 @@ package struct ImportedClusterFile: Sendable {
     return name
   }
 
-  /// Formats a node as a single-line YAML item of the `nodes` list.
+  /// Formats a node as a single-line item of `nodes`.
   package static func line(of node: NodeSpec, _ common: OperatorLogin) -> String {
     ClusterFileText.flow(entry(node, common))
   }
 
-  /// Converts the text to a DNS label, or returns nil if no valid label remains. `more` lists the
-  /// characters to keep besides ASCII letters and digits.
+  /// Converts the text to a DNS label, keeping ASCII letters, digits and the characters in `more`.
   private static func label(_ text: String, allowing more: String = "") -> String? {
     let words = text.lowercased().prefix(63).split {
       !($0.isASCII && ($0.isLetter || $0.isNumber) || more.contains($0))

@@ -1,12 +1,10 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Lists the masters and agents found in an Ansible inventory (INI, YAML or JSON) or in DC/OS's
-/// config.yaml.
+/// The masters and agents in an Ansible inventory (INI, YAML or JSON) or DC/OS's config.yaml.
 package struct Inventory: Sendable {
-  /// Describes a node's role and its SSH login.
   package struct Host: Hashable, Sendable {
-    /// This hostname or address has been validated, so it is safe to pass as an argument to ssh.
+    /// The hostname or address, validated to be safe as an argument to ssh.
     package var host: String
     package var role: NodeRole
     package var user: String?
@@ -20,13 +18,12 @@ package struct Inventory: Sendable {
     }
   }
 
-  /// The hosts are in file order, without duplicates. The list is never empty.
+  /// The hosts in file order, without duplicates. There is at least one.
   package let hosts: [Host]
-  /// Each warning is one line about a part of the file that was skipped or is ambiguous.
+  /// One line for each part of the file that was skipped or is ambiguous.
   package let warnings: [String]
 
-  /// Parses an inventory, detecting its format from the content. Throws an error of category
-  /// `configuration` if the file is invalid.
+  /// Parses an inventory, detecting its format from the content.
   package init(_ bytes: [UInt8], file: String) throws(ForgeError) {
     if let encoding = SavedText.foreignEncoding(of: bytes) {
       throw ForgeError(
@@ -71,22 +68,20 @@ package struct Inventory: Sendable {
   }
 }
 
-/// Reads every supported format into Ansible's inventory model, in which hosts belong to nested
-/// groups and both have variables. Only the values that masters and agents use are validated. No
-/// message quotes a line of the file, because inventories contain passwords.
+/// A reader of every supported format into Ansible's model of hosts in nested groups. Only the
+/// values that masters and agents use are validated. No message quotes a line of the file, because
+/// inventories contain passwords.
 struct InventoryReader {
-  /// Stores the value of an Ansible variable and the line that sets it.
+  /// The value of an Ansible variable and the line that sets it.
   struct Setting {
     var text: String
     var line: Int
-    /// If a variable is defined several times, the definition with the highest rank wins. A host's
-    /// own variable ranks highest, then that of the deepest group, then that of the group whose
-    /// name sorts last.
+    /// The precedence among definitions of one variable. A host's own ranks highest, then the
+    /// deepest group's, then that of the group whose name sorts last.
     var rank = (depth: Int.max, group: "")
   }
 
-  /// Contains the roles and variables of a group or host, including those inherited from parent
-  /// groups.
+  /// The roles and variables of a group or host, including inherited ones.
   private struct Scope {
     var depth = 0
     var roles: Set<GroupRole> = []
@@ -98,31 +93,28 @@ struct InventoryReader {
       variables.merge(parent.variables) { one, other in one.rank < other.rank ? other : one }
     }
 
-    /// Returns `ansible_ssh_NAME` if it is set, and otherwise `ansible_NAME`, which is Ansible's
-    /// order of precedence.
+    /// Accesses `ansible_ssh_NAME`, or else `ansible_NAME`, which is Ansible's order of precedence.
     subscript(name: String) -> Setting? {
       variables["ansible_ssh_" + name] ?? variables["ansible_" + name]
     }
   }
 
-  /// Only these Ansible variables are read.
+  /// The only variables that are read.
   private static let variables: Set<String> = [
     "ansible_host", "ansible_user", "ansible_port", "ansible_ssh_host", "ansible_ssh_user",
     "ansible_ssh_port",
   ]
-  /// These Ansible variables affect the SSH login but are not read. Each maps to the command-line
-  /// option to use instead.
+  /// The login variables that are not read, each with the command-line option to use instead.
   private static let unsupportedVariables = [
     "ansible_ssh_common_args": "--jump or --ssh-config", "ansible_ssh_args": "--ssh-config",
     "ansible_ssh_extra_args": "--jump or --ssh-config", "ansible_private_key_file": "--identity",
     "ansible_ssh_private_key_file": "--identity",
   ]
-  /// An inventory may expand to at most this many host entries, which bounds the work spent on
-  /// repeated host ranges. The limit exceeds the maximum number of nodes because a host may be in
-  /// several groups.
+  /// The most host entries, which bounds the work on repeated host ranges. It exceeds the maximum
+  /// number of nodes because a host may be in several groups.
   private static let maximumEntries = 8 * NodeSet.maximumCount
   private static let maximumNesting = 32
-  /// RFC 1035 limits a hostname to this many bytes.
+  /// RFC 1035's limit for a hostname, in bytes.
   private static let maximumNameLength = 253
 
   let source: SourceText
@@ -135,7 +127,6 @@ struct InventoryReader {
   private(set) var warnings: [String] = []
   private var warned: Set<String> = []
 
-  /// This is true if the inventory lists hosts, but none of them is in a group.
   var hasNoGroups: Bool { !entries.isEmpty && entries.allSatisfy { $0.group == "ungrouped" } }
 
   init(source: SourceText, file: String) {
@@ -143,8 +134,7 @@ struct InventoryReader {
     self.file = file
   }
 
-  /// Creates an error for a line of the file. If the line contains an invisible character, the
-  /// error names it.
+  /// Returns an error for a line, which names any invisible character in it.
   func fault(_ summary: String, line: Int, _ advice: String) -> ForgeError {
     let text = source.line(at: SourcePosition(file: file, line: line, column: 1)) ?? ""
     let hidden = text.unicodeScalars.filter { !$0.isASCII }.compactMap { SavedText.name(of: $0) }
@@ -154,13 +144,11 @@ struct InventoryReader {
       next: [.external(.provideFile, advice)])
   }
 
-  /// Records a warning, unless the same text was already reported for another line.
   mutating func warn(_ text: String, line: Int) {
     if warned.insert(text).inserted { warnings.append("\(file):\(line): \(text)") }
   }
 
-  /// Returns true if the variable is one that dcosforge reads. Records a warning for an unread
-  /// variable that affects the SSH login.
+  /// Returns whether the variable is read, and warns about an unread one that affects the login.
   mutating func shouldRead(_ variable: String, line: Int) -> Bool {
     if let option = Self.unsupportedVariables[variable] {
       warn("\(variable) is not read; use \(option)", line: line)
@@ -221,9 +209,8 @@ struct InventoryReader {
     for name in names { try add(host: name + String(rest), to: group, own, line: line) }
   }
 
-  /// Expands a range of the form `FIRST:LAST` or `FIRST:LAST:STEP`, or returns nil if it is
-  /// invalid. The result is cut off at one item more than the node limit. This follows
-  /// `expand_hostname_range` in Ansible's plugins/inventory/__init__.py.
+  /// Expands `FIRST:LAST[:STEP]` like `expand_hostname_range` in Ansible's
+  /// plugins/inventory/__init__.py. The result is cut off at one item more than the node limit.
   private static func items(inRange text: Substring) -> [String]? {
     let bounds = text.split(separator: ":", omittingEmptySubsequences: false).map { String($0) }
     guard (2...3).contains(bounds.count), let step = UInt16(bounds.count == 3 ? bounds[2] : "1"),
@@ -295,8 +282,8 @@ struct InventoryReader {
     return found.map(\.host)
   }
 
-  /// Warns about hosts whose groups imply no role. Such hosts are never contacted, because an
-  /// inventory may list a whole site.
+  /// Warns about hosts without a role. They are never contacted, as an inventory may list a whole
+  /// site.
   private mutating func warnOfHostsWithoutRole(besides known: Set<String>) {
     var named: Set<String> = []
     let skipped = entries.filter { entry in
@@ -363,8 +350,7 @@ struct InventoryReader {
     return Inventory.Host(host: address.text, role: role, user: user, port: port)
   }
 
-  /// Returns the variable's setting, or nil if it is unset. A Jinja2 template or a Vault-encrypted
-  /// value, which only Ansible can evaluate, yields nil and a warning.
+  /// Returns the variable, or warns if only Ansible can evaluate it (Jinja2 or Vault).
   private mutating func literal(_ name: String, in scope: Scope) -> Setting? {
     guard let setting = scope[name] else { return nil }
     let isTemplate = setting.text.contains("{{") || setting.text.contains("{%")

@@ -1,14 +1,13 @@
 import ForgeModel
 import ForgeSupport
 
-/// This extension parses Ansible's INI inventory format, following Ansible's
-/// plugins/inventory/ini.py.
+/// The parser of the INI format, following Ansible's plugins/inventory/ini.py.
 extension InventoryReader {
   private enum Section: String {
     case hosts, vars, children
   }
 
-  /// Returns the trimmed lines with their numbers, omitting blank lines and comments.
+  /// The trimmed lines with their numbers, without blank lines and comments.
   private var statements: [(line: Int, text: Substring)] {
     source.lines.enumerated().compactMap { index, written -> (line: Int, text: Substring)? in
       let text = Self.stripped(written)
@@ -17,8 +16,8 @@ extension InventoryReader {
     }
   }
 
-  /// This is true if the first statement looks like YAML or JSON. A first word that ends in a colon
-  /// rules out INI, because a host pattern never ends in one.
+  /// Whether the first statement looks like YAML or JSON. An INI host pattern never ends in a
+  /// colon.
   var isYAML: Bool {
     guard let text = statements.first?.text else { return false }
     let word = text.prefix { !$0.isWhitespace }
@@ -83,8 +82,7 @@ extension InventoryReader {
     return (String(Self.stripped(text[..<sign])), String(text[sign...].dropFirst()))
   }
 
-  /// Splits the text into words as a shell does, stopping at a comment. Unlike a shell, it keeps
-  /// the backslash in a name such as `CORP\jo`.
+  /// Splits the text into words as a shell does, but keeps the backslash in a name like `CORP\jo`.
   private func words(of text: Substring, line: Int) throws(ForgeError) -> [String] {
     var found = [""]
     var quote: Character?

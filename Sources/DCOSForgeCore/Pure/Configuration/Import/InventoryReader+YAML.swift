@@ -1,8 +1,8 @@
 import ForgeModel
 import ForgeSupport
 
-/// This extension parses DC/OS's config.yaml, Ansible's YAML inventory format, and the JSON output
-/// of `ansible-inventory --list`. It follows Ansible's plugins/inventory/yaml.py and script.py.
+/// The parser of DC/OS's config.yaml, YAML inventories and the JSON of `ansible-inventory --list`.
+/// It follows Ansible's plugins/inventory/yaml.py and script.py.
 extension InventoryReader {
   private struct Member {
     var name: String
@@ -10,7 +10,7 @@ extension InventoryReader {
     var value: YAMLNode
   }
 
-  /// Maps each host list of DC/OS's SSH installer to the equivalent Ansible group.
+  /// The Ansible group for each host list of DC/OS's SSH installer.
   private static let lists = [
     "master_list": "masters", "agent_list": "agents_private", "public_agent_list": "agents_public",
   ]
@@ -120,8 +120,7 @@ extension InventoryReader {
     }
   }
 
-  /// Returns the entries of a `hosts` or `children` value, which may be a mapping, a list of names
-  /// or a single name.
+  /// Returns the entries of `hosts` or `children`, which may be a mapping, a list or a single name.
   private func names(in node: YAMLNode) throws(ForgeError) -> [Member] {
     switch node.content {
     case .sequence(let items):
@@ -143,7 +142,6 @@ extension InventoryReader {
     return found
   }
 
-  /// Returns the value of a variable, or nil if its YAML value is null.
   private func setting(_ node: YAMLNode) throws(ForgeError) -> Setting? {
     // The JSON output encodes YAML tags as {"__ansible_vault": TEXT} and {"__ansible_unsafe":
     // TEXT}.

@@ -1,5 +1,4 @@
-/// Identifies the format of a file that could not be parsed as an inventory, so that the error can
-/// give specific advice.
+/// The format of a file that could not be parsed as an inventory, with advice for it.
 struct UnsupportedInventory {
   let name: String
   let advice: String
@@ -7,8 +6,7 @@ struct UnsupportedInventory {
   private static let list = "pass the output of `ansible-inventory -i FILE --list`"
   private static let write = "list the hosts under [masters], [agents_private] and [agents_public]"
 
-  /// Identifies the file's format. Returns nil if it is none of the known unsupported formats, in
-  /// which case the file may be an inventory with a mistake.
+  /// Identifies the format. Nil means that the file may be an inventory with a mistake.
   init?(_ bytes: [UInt8]) {
     let head = Array(bytes.prefix(16 << 10))
     let lines = SourceText(head).lines

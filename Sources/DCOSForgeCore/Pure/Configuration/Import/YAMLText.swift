@@ -1,8 +1,7 @@
 import ForgeModel
 
-/// Edits a block-style YAML file while preserving its other lines and comments. An edit that does
-/// not fit the file's structure silently does nothing, so callers must parse the result to verify
-/// it.
+/// An editor of block-style YAML that preserves the other lines and comments. An edit that does not
+/// fit the file's structure silently does nothing, so callers must parse the result to verify it.
 package struct YAMLText: Sendable {
   private var lines: [String]
 
@@ -15,8 +14,7 @@ package struct YAMLText: Sendable {
 
   package var bytes: [UInt8] { lines.flatMap { Array($0.utf8) + [0x0A] } }
 
-  /// Replaces the lines of a top-level key, or appends them if the key is missing. An empty text
-  /// removes the key.
+  /// Replaces or appends the lines of a top-level key. An empty text removes the key.
   package mutating func replace(_ key: String, with text: String) {
     let range = entry(key)?.lines ?? lines.count..<lines.count
     lines.replaceSubrange(range, with: YAMLText(Array(text.utf8)).lines.map(withMatchingLineEnding))
@@ -49,8 +47,8 @@ package struct YAMLText: Sendable {
     lines.first?.utf8.last == 0x0D ? line + "\r" : line
   }
 
-  /// Returns the line range and value of a top-level key. The range excludes trailing comments and
-  /// blank lines, which belong to the next key.
+  /// Returns a top-level key's value and lines. Trailing comments and blanks belong to the next
+  /// key.
   private func entry(_ key: String) -> (lines: Range<Int>, value: YAMLNode)? {
     guard case .mapping(let pairs)? = YAMLReader().read(bytes, file: "").documents.first?.content,
       let index = pairs.lastIndex(where: { Self.name(of: $0) == key })

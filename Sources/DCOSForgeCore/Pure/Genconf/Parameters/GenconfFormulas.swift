@@ -1,7 +1,6 @@
 import ForgeSupport
 
-/// These formulas model the computed parameters that can fail, or whose values enable other
-/// parameters.
+/// The formulas of the computed parameters that can fail, or whose values enable others.
 extension GenconfParameters {
   typealias Inputs = GenconfFormula.Inputs
 
@@ -33,8 +32,7 @@ extension GenconfParameters {
     return ""
   }
 
-  /// Checks that a script exists and is readable text. For these scripts, DC/OS reports a missing
-  /// file as a validation error instead of crashing.
+  /// Checks a script whose absence DC/OS reports as a validation error instead of crashing.
   private static func script(_ path: String, _ files: GenconfContents) throws(GenconfError)
     -> String
   {
@@ -85,13 +83,12 @@ extension GenconfParameters {
     return ""
   }
 
-  /// This formula never fails, because DC/OS 1.11.9 and later disable IPv6 overlay networks when
-  /// IPv6 is off.
+  /// The formula since 1.11.9, which never fails because DC/OS disables IPv6 overlays without IPv6.
   static let overlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
     (inputs: Inputs) throws(GenconfError) in inputs["dcos_overlay_network"]
   }
 
-  /// Up to 1.11.2, DC/OS rejects custom IPv6 overlay networks when IPv6 is off.
+  /// The formula up to 1.11.2, which rejects custom IPv6 overlays when IPv6 is off.
   static let oldOverlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
     (inputs: Inputs) throws(GenconfError) in
     let network = inputs["dcos_overlay_network"]

@@ -1,38 +1,34 @@
 package import ForgeModel
 
-/// Describes a parameter of DC/OS's config.yaml, including the source of its value and its
-/// validation rule. The sources are `gen/calc.py`, `gen/dcos-config.yaml`,
+/// A parameter of DC/OS's config.yaml. The sources are `gen/calc.py`, `gen/dcos-config.yaml`,
 /// `gen/build_deploy/bash.py` and `ssh/validate.py` at the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 package struct GenconfParameter: Sendable {
-  /// Specifies the type of a parameter's value.
   package enum Kind: String, Sendable {
     case text
     case boolean
     case integer
-    /// The value is a list of strings.
+    /// A list of strings.
     case list
     case dictionary
-    /// The value is a number followed by a Mesos time unit, such as `24hrs`.
+    /// A number followed by a Mesos time unit, such as `24hrs`.
     case duration
-    /// The value is a path on the node.
+    /// A path on the node.
     case path
-    /// The value names a file next to config.yaml.
+    /// A file next to config.yaml.
     case file
-    /// The value is an IP address or a subnet.
+    /// An IP address or a subnet.
     case address
   }
 
   package let name: String
   package let kind: Kind
-  /// The parameter exists only in these DC/OS versions.
+  /// The versions in which the parameter exists.
   package let span: GenconfSpan
   let origin: GenconfOrigin
-  /// DC/OS reads and validates the parameter only under this condition.
   let use: GenconfUse
   let rule: GenconfRule
-  /// This phrase describes the parameter in the reference page and in messages.
+  /// The description for the reference page and for messages.
   package let meaning: String
-  /// This text recommends how to set the parameter, and may be empty.
   package let advice: String
 
   init(
@@ -50,7 +46,6 @@ package struct GenconfParameter: Sendable {
     self.advice = advice
   }
 
-  /// Creates a parameter that DC/OS always reads.
   init(
     _ name: String, _ kind: Kind, _ origin: GenconfOrigin, in span: GenconfSpan = .all,
     rule: GenconfRule = .none, _ meaning: String = "", _ advice: String = ""
@@ -58,12 +53,10 @@ package struct GenconfParameter: Sendable {
     self.init(name, kind, origin, .always, in: span, rule: rule, meaning, advice)
   }
 
-  /// Describes in words which values DC/OS accepts for the parameter. It is empty if every value is
-  /// accepted.
+  /// The accepted values in words, or an empty string if every value is accepted.
   package var ruleText: String { rule.text }
 
-  /// Returns true if this DC/OS version sets the parameter itself, and rejects a value in the
-  /// operator's configuration.
+  /// Returns whether this version sets the parameter itself and rejects the operator's value.
   package func isFixed(in version: DCOSVersion) -> Bool {
     switch origin.chosen(for: version) {
     case .fixed, .fixedBy: true
@@ -71,14 +64,13 @@ package struct GenconfParameter: Sendable {
     }
   }
 
-  /// Returns true if this DC/OS version has no default for the parameter, so the operator must set
-  /// it whenever DC/OS reads it.
+  /// Returns whether the operator must set the parameter whenever this version reads it.
   package func isRequired(in version: DCOSVersion) -> Bool {
     if case .required = origin.chosen(for: version) { return true }
     return false
   }
 
-  /// Returns the default value in this DC/OS version, or nil if there is none or it is computed.
+  /// Returns the default in this version, or nil if there is none or it is computed.
   package func defaultValue(in version: DCOSVersion) -> String? {
     switch origin.chosen(for: version) {
     case .preset(let text), .fixed(let text): text
@@ -88,27 +80,20 @@ package struct GenconfParameter: Sendable {
   }
 }
 
-/// Specifies where the value of a DC/OS parameter comes from.
+/// The source of a DC/OS parameter's value.
 indirect enum GenconfOrigin: Sendable {
-  /// The operator's DC/OS configuration must set the parameter.
   case required
-  /// The operator's DC/OS configuration may set the parameter, and this constant is the default.
+  /// A constant default.
   case preset(String)
-  /// The operator's DC/OS configuration may set the parameter, and the formula computes its
-  /// default.
+  /// A computed default.
   case computed(GenconfFormula)
-  /// The parameter always has this value, and setting it in the operator's configuration is an
-  /// error.
+  /// A constant that the operator must not set.
   case fixed(String)
-  /// The formula always computes the parameter, and setting it in the operator's configuration is
-  /// an error.
+  /// A computed value that the operator must not set.
   case fixedBy(GenconfFormula)
-  /// If the named parameter has the given value, the formula computes this parameter, and the
-  /// operator must not set it. Otherwise, the last associated value says where this parameter's
-  /// value comes from.
+  /// A `fixedBy` formula if the named parameter has the given value, and otherwise the last origin.
   case fixedIf(String, is: String, GenconfFormula, GenconfOrigin)
-  /// Where the parameter's value comes from depends on the DC/OS version. The first version range
-  /// that contains the version applies.
+  /// The origin of the first span that contains the DC/OS version.
   case varying([(GenconfSpan, GenconfOrigin)])
 
   func chosen(for version: DCOSVersion) -> GenconfOrigin {
@@ -117,19 +102,18 @@ indirect enum GenconfOrigin: Sendable {
   }
 }
 
-/// Specifies when DC/OS reads and validates a parameter.
+/// The condition under which DC/OS reads and validates a parameter.
 indirect enum GenconfUse: Sendable {
   case always
-  /// DC/OS reads the parameter only to compute another parameter.
+  /// A use only to compute another parameter.
   case indirectly
-  /// DC/OS never reads the parameter on premises, because only cloud templates use it.
+  /// A use only in cloud templates.
   case never
-  /// DC/OS reads the parameter if all the conditions in at least one of the lists are met.
+  /// A use if all the conditions in at least one list are met.
   case when([[GenconfSwitch]])
-  /// Only DC/OS's SSH installer reads the parameter.
+  /// A use only by DC/OS's SSH installer.
   case ssh
-  /// Whether DC/OS reads the parameter depends on its version. The first version range that
-  /// contains the version applies.
+  /// The use of the first span that contains the DC/OS version.
   case varying([(GenconfSpan, GenconfUse)])
 
   func chosen(for version: DCOSVersion) -> GenconfUse {
@@ -152,14 +136,13 @@ indirect enum GenconfUse: Sendable {
   }
 }
 
-/// Represents the condition that a parameter has a certain value, which makes DC/OS read other
-/// parameters.
+/// A value of one parameter that makes DC/OS read others.
 struct GenconfSwitch: Hashable, Sendable {
   var name: String
   var value: String
 }
 
-/// Computes the value of a DC/OS parameter from other parameters.
+/// The computation of a DC/OS parameter from others.
 struct GenconfFormula: Sendable {
   struct Inputs {
     var values: [String: String]
@@ -180,19 +163,15 @@ struct GenconfFormula: Sendable {
     self.compute = compute
   }
 
-  /// Creates a formula that only declares which parameters it depends on. Its result is an empty
-  /// string, because no validation rule depends on the real value.
+  /// Returns a formula that only declares its inputs, because no rule depends on its real value.
   static func derived(from inputs: String...) -> GenconfFormula {
     GenconfFormula(inputs) { (_: Inputs) throws(GenconfError) in "" }
   }
 
-  /// Creates a formula that returns the value of another parameter.
   static func copy(of name: String) -> GenconfFormula {
     GenconfFormula([name]) { (inputs: Inputs) throws(GenconfError) in inputs[name] }
   }
 
-  /// Creates a formula that returns `true` if the named parameter is not empty, and `false`
-  /// otherwise.
   static func isGiven(_ name: String) -> GenconfFormula {
     GenconfFormula([name]) { (inputs: Inputs) throws(GenconfError) in
       inputs[name].isEmpty ? "false" : "true"

@@ -1,5 +1,4 @@
-/// These tables list the parameters that DC/OS computes or sets itself. Setting one in
-/// `config.yaml` is an error whenever DC/OS reads that parameter.
+/// The parameters that DC/OS sets itself. Setting one is an error whenever DC/OS reads it.
 extension GenconfParameters {
   static let computed: [Row] = [
     Row(

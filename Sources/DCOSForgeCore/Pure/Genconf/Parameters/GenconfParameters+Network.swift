@@ -1,5 +1,4 @@
-/// These tables list the networking parameters, which cover DNS, virtual IPs, overlay networks,
-/// Admin Router and Calico.
+/// The parameters for DNS, virtual IPs, overlay networks, Admin Router and Calico.
 extension GenconfParameters {
   static let dns: [Row] = [
     Row(
@@ -168,8 +167,7 @@ extension GenconfParameters {
       "not 1024, which the overlay uses; DC/OS does not check this"),
   ]
 
-  /// Returns the condition under which DC/OS reads a Calico parameter. The given switches must
-  /// hold, and `calico_enabled` must be true in the versions that have it.
+  /// Returns a use that requires the switches, and `calico_enabled` in the versions that have it.
   private static func calicoUse(_ switches: [GenconfSwitch]) -> GenconfUse {
     let enabled = GenconfSwitch(name: "calico_enabled", value: "true")
     return .varying([

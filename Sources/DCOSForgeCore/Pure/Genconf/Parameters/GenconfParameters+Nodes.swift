@@ -1,5 +1,4 @@
-/// These tables list the parameters for login and the UI, Docker, Mesos, Marathon, Metronome and
-/// node checks.
+/// The parameters for login and the UI, Docker, Mesos, Marathon, Metronome and node checks.
 extension GenconfParameters {
   static let interface: [Row] = [
     Row(
@@ -236,16 +235,15 @@ extension GenconfParameters {
       "the built-in DC/OS checks", "leave it unset and use custom_checks"),
   ]
 
-  /// Returns a Boolean rule that is enforced only in the given versions, because older versions do
-  /// not validate the value.
+  /// Returns a Boolean rule for the span only, because older versions do not validate the value.
   private static func boolean(in span: GenconfSpan) -> GenconfRule {
     GenconfRule("true or false") { (value, setting) throws(GenconfError) in
       if span.contains(setting.version) { try GenconfRule.boolean.check(value, setting) }
     }
   }
 
-  /// Requires an integer in DC/OS 2.1 and later. Earlier versions validate the value in a
-  /// cross-parameter rule, and only if it is set.
+  /// The integer rule since 2.1. Earlier versions check the value, if set, in a cross-parameter
+  /// rule.
   private static let integerFrom21 = GenconfRule("a whole number") {
     (value, setting) throws(GenconfError) in
     if GenconfSpan.v2_1.contains(setting.version) {

@@ -1,24 +1,23 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Defines every parameter of DC/OS's config.yaml, grouped by topic.
+/// Every parameter of DC/OS's config.yaml, grouped by topic.
 package enum GenconfParameters {
-  /// Lists the parameters of all supported versions, sorted by name.
+  /// The parameters of all supported versions, sorted by name.
   package static let all: [GenconfParameter] =
     (cluster + storage + installer + interface + docker + mesos + schedulers + dns + overlay
     + router + calico + checks + sshInstaller + computed + internals).sorted { $0.name < $1.name }
 
-  /// Returns the parameters that exist in a DC/OS version, sorted by name.
   package static func known(in version: DCOSVersion) -> [GenconfParameter] {
     all.filter { $0.span.contains(version) }
   }
 
-  /// Looks up a parameter by name, regardless of the DC/OS version.
+  /// Returns the parameter with this name, regardless of the DC/OS version.
   package static func named(_ name: String) -> GenconfParameter? { byName[name] }
 
   private static let byName = Dictionary(all.map { ($0.name, $0) }) { first, _ in first }
 
-  /// Returns the known parameter name closest to a misspelled one, or nil if none is close.
+  /// Returns a known name that is close to a misspelled one.
   package static func nearest(to name: String) -> String? {
     ForgeSupport.nearest(to: name, among: all.map(\.name))
   }

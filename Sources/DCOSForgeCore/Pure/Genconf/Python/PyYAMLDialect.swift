@@ -2,24 +2,20 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// Emulates the differences between PyYAML, which DC/OS's installer uses, and libyaml. libyaml
-/// accepts some input that PyYAML rejects: tabs between tokens, a colon inside a plain scalar in a
-/// flow collection, a repeated anchor, and the escape `\/`. The sources are the scanners of PyYAML
-/// 3.12 and 5.3.1.
+/// The differences between the installer's PyYAML (the scanners of 3.12 and 5.3.1) and libyaml.
+/// Only libyaml accepts tabs between tokens, a colon inside a plain scalar in a flow collection, a
+/// repeated anchor, and the escape `\/`.
 struct PyYAMLDialect {
-  /// This is true if a plain scalar in a flow collection may contain a colon. PyYAML 5, which DC/OS
-  /// uses starting with 2.2, allows that.
+  /// Whether a plain scalar in a flow collection may contain a colon, as in PyYAML 5 (DC/OS 2.2).
   let allowsFlowColon: Bool
 
   init(version: DCOSVersion) { self.allowsFlowColon = GenconfSpan.v2_2.contains(version) }
 
-  /// libyaml rejects a colon directly before a bracket or comma, so the reader inserts a space
-  /// there and parses again, at most this many times.
+  /// The most times to insert a space between a colon and a bracket or comma, which libyaml
+  /// requires.
   static let maximumRepairs = 20
 
-  /// Parses ASCII input with libyaml, after rewriting the constructs that only PyYAML accepts. A
-  /// directive that PyYAML skips becomes a comment, and a colon before a bracket or comma gets a
-  /// space after it.
+  /// Parses ASCII input with libyaml, after rewriting the constructs that only PyYAML accepts.
   func read(_ bytes: [UInt8], file: String) -> (reading: YAMLReader.Reading, bytes: [UInt8]) {
     var bytes = Self.withKnownDirectives(bytes)
     var reading = YAMLReader().read(bytes, file: file)
@@ -33,8 +29,7 @@ struct PyYAMLDialect {
     return (reading, bytes)
   }
 
-  /// Returns the byte offset of the position if it is a colon followed by a bracket, brace or
-  /// comma, and nil otherwise.
+  /// Returns the position's byte offset if it is a colon followed by a bracket, brace or comma.
   private static func colon(in bytes: [UInt8], at position: SourcePosition) -> Int? {
     var line = 1
     var offset = 0
@@ -51,8 +46,7 @@ struct PyYAMLDialect {
     return offset
   }
 
-  /// Neutralizes the `%` directives that libyaml rejects but PyYAML skips, without changing the
-  /// length of the input.
+  /// Neutralizes the directives that libyaml rejects but PyYAML skips, keeping the input's length.
   private static func withKnownDirectives(_ bytes: [UInt8]) -> [UInt8] {
     var result = bytes
     var start = 0
@@ -83,8 +77,7 @@ struct PyYAMLDialect {
     }
   }
 
-  /// Returns the first error that PyYAML would raise for ASCII input that libyaml accepts, or nil
-  /// if PyYAML accepts it too.
+  /// Returns the first error that PyYAML would raise for ASCII input that libyaml accepts.
   func fault(in bytes: [UInt8], file: String) -> PythonYAML.Failure? {
     var scan = Scan(bytes: bytes, file: file, allowsFlowColon: allowsFlowColon)
     do throws(YAMLParseError) {
@@ -125,8 +118,7 @@ struct PyYAMLDialect {
 
     mutating func finish() -> PythonYAML.Failure? { gap(to: bytes.count) }
 
-    /// Scans the text between two scalars, rejecting tabs outside comments and tracking the depth
-    /// of flow collections.
+    /// Scans the text between two scalars, rejecting tabs outside comments.
     private mutating func gap(to end: Int) -> PythonYAML.Failure? {
       while offset < end {
         let byte = bytes[offset]
@@ -178,8 +170,7 @@ struct PyYAMLDialect {
       return nil
     }
 
-    /// Checks the `|` or `>` line of a block scalar. PyYAML allows no tab there, and requires a
-    /// space before a comment.
+    /// Checks a `|` or `>` line, where PyYAML allows no tab and requires a space before a comment.
     private func blockHeader(_ text: ArraySlice<UInt8>) -> PythonYAML.Failure? {
       let line = text.prefix { $0 != 0x0A && $0 != 0x0D }
       let header = line.prefix { $0 != UInt8(ascii: "#") }

@@ -1,16 +1,13 @@
-/// Parses and writes JSON as Python's `json` module does, which allows integers of any size, `NaN`
-/// and repeated keys.
+/// JSON as Python's `json` module has it, with integers of any size, `NaN` and repeated keys.
 package struct PythonJSON {
   enum ParseError: Error {
-    /// The text is not valid JSON. Python raises `ValueError`, which DC/OS reports as a validation
-    /// error.
+    /// Invalid JSON, whose `ValueError` DC/OS reports as a validation error.
     case malformed
-    /// The nesting exceeds Python's recursion limit.
+    /// Nesting beyond Python's recursion limit.
     case tooDeep
   }
 
-  /// This is the deepest JSON nesting that is accepted. Python's recursion limit is 1000, and
-  /// DC/OS's calling code has already used a few levels.
+  /// Python's recursion limit of 1000, less the few levels that DC/OS's calling code uses.
   static let maximumDepth = 980
 
   private let bytes: [UInt8]

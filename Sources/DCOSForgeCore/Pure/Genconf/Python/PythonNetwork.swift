@@ -1,13 +1,12 @@
 import ForgeModel
 
-/// Parses IP addresses and networks as Python 3.6's `ipaddress` module and glibc's `inet_pton` do.
+/// An IP network, parsed as Python 3.6's `ipaddress` module and glibc's `inet_pton` do.
 package enum PythonNetwork: Hashable {
-  /// An IPv4 network has an address and a prefix length.
+  /// An address and a prefix length.
   case v4(UInt32, Int)
   case v6(UInt128, Int)
 
-  /// Emulates `ipaddress.ip_network`, and returns nil where Python raises ValueError. A network
-  /// with host bits set is such an error.
+  /// Emulates `ipaddress.ip_network`, and fails where it raises ValueError, as for host bits.
   init?(_ value: PythonValue) {
     switch value {
     case .integer(let digits):
@@ -46,7 +45,7 @@ package enum PythonNetwork: Hashable {
 
   var isV4: Bool { if case .v4 = self { true } else { false } }
 
-  /// Returns true if both networks are IPv4 and share at least one address.
+  /// Returns whether both networks are IPv4 and share an address.
   func overlaps(_ other: PythonNetwork) -> Bool {
     guard case .v4(let one, let length) = self, case .v4(let two, let otherLength) = other else {
       return false
@@ -74,8 +73,7 @@ package enum PythonNetwork: Hashable {
     return nil
   }
 
-  /// Parses four decimal octets. As in Python 3.6, an octet may have leading zeros only if its
-  /// value is at most 7.
+  /// Parses four decimal octets. As in Python 3.6, only values up to 7 may have leading zeros.
   private static func v4(_ text: String) -> UInt32? {
     let octets = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     guard octets.count == 4 else { return nil }
@@ -91,10 +89,9 @@ package enum PythonNetwork: Hashable {
     return bits
   }
 
-  /// Parses an IPv6 address, which may use `::` once and may end in an IPv4 address.
   private static func v6(_ text: String) -> UInt128? { groups(text, v4: v4) }
 
-  /// Returns true if `inet_pton(AF_INET6)` would accept the text.
+  /// Returns whether `inet_pton(AF_INET6)` would accept the text.
   static func isV6Address(_ text: String) -> Bool {
     groups(text, v4: { IPv4Address($0)?.rawValue }) != nil
   }

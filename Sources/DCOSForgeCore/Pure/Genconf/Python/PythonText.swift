@@ -1,25 +1,23 @@
-/// Emulates the string operations of Python 3.6 that DC/OS's configuration code depends on. The
-/// installer's Docker image contains Python 3.6, and this code follows that version's language
-/// reference.
+/// The string operations of the installer's Python 3.6, following its language reference.
 enum PythonText {
   /// Emulates Python's `str.isspace`.
   static func isSpace(_ scalar: Unicode.Scalar) -> Bool {
     scalar.properties.isWhitespace || (0x1C...0x1F).contains(scalar.value)
   }
 
-  /// Returns true if the character is in Python's `string.whitespace`.
+  /// Returns whether the character is in Python's `string.whitespace`.
   static func isASCIISpace(_ scalar: Unicode.Scalar) -> Bool {
     scalar == " " || (0x09...0x0D).contains(scalar.value)
   }
 
-  /// Returns the value of a decimal digit in any Unicode script, or nil for any other character.
+  /// Returns the value of a decimal digit in any Unicode script.
   static func digit(_ scalar: Unicode.Scalar) -> Int? {
     if scalar.isASCII { return (48...57).contains(scalar.value) ? Int(scalar.value) - 48 : nil }
     guard scalar.properties.generalCategory == .decimalNumber else { return nil }
     return scalar.properties.numericValue.map { Int($0) }
   }
 
-  /// Returns true if `\w` matches the character in a Python regular expression.
+  /// Returns whether Python's `\w` matches the character.
   static func isWord(_ scalar: Unicode.Scalar) -> Bool {
     if scalar.isASCII {
       return scalar == "_" || scalar.properties.isAlphabetic || digit(scalar) != nil
@@ -35,13 +33,11 @@ enum PythonText {
     return rest
   }
 
-  /// Returns the number of whitespace-separated words.
   static func wordCount(_ text: String) -> Int {
     text.unicodeScalars.split(whereSeparator: isSpace).count
   }
 
-  /// Emulates `int(text)`, and returns nil where Python raises ValueError. Numbers that do not fit
-  /// in 64 bits are clamped.
+  /// Emulates `int(text)`, clamping to 64 bits, and returns nil where Python raises ValueError.
   static func integer(_ text: String) -> Int? {
     var rest = stripped(text)
     var isNegative = false
@@ -72,8 +68,7 @@ enum PythonText {
     return overflow || carried ? Int.max : sum
   }
 
-  /// Splits a value such as `24hrs` into a number and a unit, as matching `([\d\.]+)(\w+)` at its
-  /// start does in Python.
+  /// Splits a value such as `24hrs`, as Python's match of `([\d\.]+)(\w+)` at its start does.
   static func numberAndUnit(_ text: String) -> (number: String, unit: String)? {
     let scalars = Array(text.unicodeScalars)
     let run = scalars.prefix { $0 == "." || digit($0) != nil }.count
@@ -88,8 +83,7 @@ enum PythonText {
     return nil
   }
 
-  /// Splits the text at the last separator, like Python's `rpartition`. The first element is nil if
-  /// there is no separator.
+  /// Emulates Python's `rpartition`. The first element is nil if there is no separator.
   static func lastPartition(_ text: String, at separator: Unicode.Scalar) -> (String?, String) {
     let scalars = text.unicodeScalars
     guard let index = scalars.lastIndex(of: separator) else { return (nil, text) }

@@ -1,20 +1,17 @@
-/// Represents the Python object that results from parsing YAML or JSON.
+/// A Python object that results from parsing YAML or JSON.
 package indirect enum PythonValue: Hashable, Sendable {
   case none
   case bool(Bool)
-  /// The integer is stored as decimal digits with an optional minus sign, because it may be of any
-  /// size.
+  /// An integer of any size, as decimal digits with an optional minus sign.
   case integer(String)
   case float(Double)
   case string(String)
   case list([PythonValue])
-  /// A dictionary's pairs are in the order in which their keys were first inserted.
+  /// The pairs, in the order in which their keys were first inserted.
   case dictionary([PythonPair])
-  /// The value has a type that DC/OS cannot serialize, such as a date, bytes or a set. The
-  /// associated value is the Python type name.
+  /// The Python name of a type that DC/OS cannot serialize, such as a date, bytes or a set.
   case opaque(String)
 
-  /// Returns the name of the value's Python type.
   var typeName: String {
     switch self {
     case .none: "NoneType"
@@ -28,7 +25,7 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// Describes the value's type in plain words for error messages.
+  /// The type in plain words, for error messages.
   var kindName: String {
     switch self {
     case .none: "an empty value"
@@ -42,7 +39,7 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// Approximates Python's `str`, closely enough to display a dictionary key.
+  /// An approximation of Python's `str`, close enough to display a dictionary key.
   var shown: String {
     switch self {
     case .none: "None"
@@ -52,7 +49,7 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// This is true if Python allows the value as a dictionary key.
+  /// Whether Python allows the value as a dictionary key.
   var isHashable: Bool {
     switch self {
     case .list, .dictionary: false
@@ -61,8 +58,6 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// Returns the value for a string key, or nil if the key is missing or this value is not a
-  /// dictionary.
   subscript(key: String) -> PythonValue? {
     guard case .dictionary(let pairs) = self else { return nil }
     return pairs.last { $0.key == .string(key) }?.value
@@ -89,8 +84,7 @@ package struct PythonPair: Hashable, Sendable {
   var value: PythonValue
 }
 
-/// Collects pairs as a Python dictionary does, so a repeated key keeps its position and takes the
-/// new value.
+/// A Python dictionary, in which a repeated key keeps its position and takes the new value.
 struct PythonDictionary {
   private(set) var pairs: [PythonPair] = []
   private var places: [PythonValue: Int] = [:]
@@ -106,8 +100,7 @@ struct PythonDictionary {
 }
 
 extension PythonValue {
-  /// Returns one canonical value for keys that a Python dictionary treats as equal, such as 1, 1.0
-  /// and True.
+  /// One value for all keys that a Python dictionary treats as equal, such as 1, 1.0 and True.
   fileprivate var normalized: PythonValue {
     switch self {
     case .bool(let flag): .integer(flag ? "1" : "0")
@@ -118,14 +111,12 @@ extension PythonValue {
   }
 }
 
-/// Describes how DC/OS's installer fails on a parameter.
+/// A way in which DC/OS's installer fails on a parameter.
 enum GenconfError: Error, Hashable {
-  /// DC/OS's installer rejects the parameter with this validation message. If `fix` is empty, the
-  /// operator is shown the description of the parameter's validation rule as advice.
+  /// A validation message. If `fix` is empty, the parameter's rule is shown as advice.
   case rejected(String, fix: String = "")
-  /// DC/OS's installer crashes on the parameter with a Python traceback.
+  /// A crash with a Python traceback.
   case crash(String, fix: String = "")
-  /// The parameter is not validated, because an error was already reported for a value that it
-  /// depends on.
+  /// A skipped validation, because a value that the parameter depends on already has an error.
   case skipped
 }

@@ -2,34 +2,29 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// Parses a file as PyYAML does in DC/OS's installer, which means YAML 1.1, the safe loader, a
-/// single document and ASCII only. The installer's image sets no locale, so Python 3.6 decodes
-/// files as ASCII and fails at the first non-ASCII byte. The sources are PyYAML 3.12 (DC/OS up to
-/// 2.1), PyYAML 5.3.1 (DC/OS 2.2) and `dcos_installer/config.py`.
+/// The installer's YAML parser: YAML 1.1, the safe loader, a single document and ASCII only. Its
+/// image sets no locale, so Python 3.6 fails at the first non-ASCII byte. The sources are PyYAML
+/// 3.12 (DC/OS up to 2.1), PyYAML 5.3.1 (DC/OS 2.2) and `dcos_installer/config.py`.
 package struct PythonYAML {
   struct Failure: Error {
-    /// This is true if the installer would crash with a traceback, and false if it would report
-    /// invalid YAML.
+    /// Whether the installer would crash with a traceback rather than report invalid YAML.
     var isCrash: Bool
     var message: String
     var position: SourcePosition?
     var fix = ""
-    /// This is true if the file exceeds a limit of dcosforge's parser, in which case DC/OS might
-    /// still accept the file.
+    /// Whether the file exceeds a limit of dcosforge's parser, so that DC/OS might still accept it.
     var isOwnLimit = false
   }
 
-  /// Contains the file's top-level value and the source positions of its keys.
   struct Document {
     var value: PythonValue
-    /// Maps each top-level key to its position. For a repeated key, it is the position of the last
-    /// occurrence.
+    /// The position of each top-level key's last occurrence.
     var keys: [String: SourcePosition]
-    /// Maps each top-level key to the position of its value.
+    /// The position of each top-level key's value.
     var values: [String: SourcePosition]
-    /// Lists each repetition of a top-level key, with the position of the later occurrence.
+    /// The repetitions of top-level keys, each at the later occurrence.
     var repeated: [(name: String, position: SourcePosition)]
-    /// Maps each top-level key to its YAML node, so that a finding can point inside a value.
+    /// The node of each top-level key, so that a finding can point inside a value.
     var nodes: [String: YAMLNode]
   }
 
@@ -119,8 +114,7 @@ package struct PythonYAML {
     Failure(isCrash: false, message: "expected \(wanted)", position: node.position)
   }
 
-  /// Returns the node's explicit or implicit tag. A standard YAML tag is shortened to its name,
-  /// such as `str`.
+  /// Returns the explicit or implicit tag, with a standard one shortened to a name such as `str`.
   private static func tag(of node: YAMLNode) throws(Failure) -> String {
     let prefix = "tag:yaml.org,2002:"
     if let tag = node.tag, tag != "!" {
@@ -193,8 +187,7 @@ package struct PythonYAML {
     return values
   }
 
-  /// Returns the text of a scalar. For a mapping, it returns the text under YAML 1.1's default
-  /// value key `=`.
+  /// Returns a scalar's text, or a mapping's text under YAML 1.1's default value key `=`.
   private static func text(of node: YAMLNode) throws(Failure) -> String {
     switch node.content {
     case .scalar(let text, _): return text

@@ -1,5 +1,4 @@
-/// Interprets YAML 1.1 scalars as PyYAML's resolver and safe constructor do. PyYAML 3.12 and 5.3.1
-/// behave identically here.
+/// YAML 1.1 scalars, as the resolver and safe constructor of PyYAML 3.12 and 5.3.1 read them.
 enum YAML11 {
   /// Returns the short tag, such as `int` or `str`, that PyYAML infers for a plain scalar.
   static func implicitTag(of text: String) -> String {
@@ -175,7 +174,7 @@ enum YAML11 {
     return result
   }
 
-  /// Returns true if the text is a timestamp from which Python can construct a valid date.
+  /// Returns whether Python can construct a valid date from the text.
   private static func isDate(_ bytes: [UInt8]) -> Bool {
     guard let parts = timestamp(bytes), parts.year >= 1, (1...12).contains(parts.month) else {
       return false
@@ -188,8 +187,7 @@ enum YAML11 {
 
   // MARK: Numbers
 
-  /// A binary, octal, hexadecimal or base-60 number may be at most this many bytes long, because
-  /// converting it takes quadratic time.
+  /// The most bytes in a number that is not decimal, whose conversion takes quadratic time.
   private static let maximumNonDecimalLength = 1_000
 
   private static func integer(_ text: String) -> String? {
@@ -244,7 +242,7 @@ enum YAML11 {
     return sign * value
   }
 
-  /// Returns true if Python's lenient Base64 decoder would find only complete groups.
+  /// Returns whether Python's lenient Base64 decoder would find only complete groups.
   private static func isBase64(_ text: String) -> Bool {
     let digits = text.utf8.count { byte in
       Character(Unicode.Scalar(byte)).isLetter || isDigit(byte) || "+/".utf8.contains(byte)
@@ -254,16 +252,15 @@ enum YAML11 {
   }
 }
 
-/// Represents an integer of any size, with just enough arithmetic to convert another base to
-/// decimal.
+/// An integer of any size, with just enough arithmetic to convert another base to decimal.
 private struct BigNumber: CustomStringConvertible {
   private static let base: UInt64 = 1_000_000_000
-  /// The groups are base-1,000,000,000 digits, least significant first.
+  /// The digits in ``base``, least significant first.
   private var groups: [UInt64] = []
 
   var isZero: Bool { groups.isEmpty }
 
-  /// Appends digits in the given radix. Returns false if there are no digits or one is invalid.
+  /// Appends digits, and returns false if there are none or one is invalid.
   mutating func append(_ digits: Substring, radix: UInt64) -> Bool {
     for character in digits {
       guard let value = character.hexDigitValue, value < radix else { return false }

@@ -1,17 +1,14 @@
 import ForgeConfiguration
 import ForgeModel
 
-/// Traces a parameter that DC/OS reports back to the setting that the operator wrote. This is
-/// needed because DC/OS also reports computed and missing parameters, whose names do not appear in
-/// the file.
+/// The settings behind the parameters that DC/OS reports, which may be computed or missing ones.
 struct GenconfCauses {
   let version: DCOSVersion
   let document: PythonYAML.Document
-  /// Maps each parameter that DC/OS resolved to its value.
+  /// The parameters that DC/OS resolved.
   let values: [String: String]
 
-  /// Returns the configuration key that an operator sets to control a DC/OS parameter. This is the
-  /// parameter itself, or an input from which DC/OS computes it.
+  /// Returns the key that controls a parameter: itself, or an input from which DC/OS computes it.
   func key(for name: String) -> String {
     guard !isWritten(name), let formula = formula(of: parameter(name)) else { return name }
     let inputs = formula.inputs.map(key(for:))
@@ -20,22 +17,19 @@ struct GenconfCauses {
     return inputs.last(where: isWritten) ?? inputs.last(where: isSettable) ?? name
   }
 
-  /// Returns the position of the setting that caused a parameter to be reported, or nil if the file
-  /// contains no such setting.
+  /// Returns the position of the setting that caused a parameter to be reported.
   func place(of name: String) -> SourcePosition? {
     document.place(of: key(for: name))
       ?? conditions(of: name).last { isWritten($0.name) }.flatMap { document.place(of: $0.name) }
   }
 
-  /// Describes the settings in the file that make DC/OS read a parameter, such as `use_proxy:
-  /// true`.
+  /// Returns the written settings that make DC/OS read a parameter, such as `use_proxy: true`.
   func reason(for name: String) -> String {
     conditions(of: name).filter { isWritten($0.name) }.map { "\($0.name): \($0.value)" }
       .joined(separator: " and ")
   }
 
-  /// Describes the settings that would make DC/OS read a parameter, or returns an empty string if
-  /// there are none.
+  /// Returns the settings that would make DC/OS read a parameter, or an empty string.
   func remedy(for name: String) -> String {
     let paths = paths(to: name).map { path in path.filter { values[$0.name] != $0.value } }
     guard
@@ -57,8 +51,7 @@ struct GenconfCauses {
     ["true", "false"].contains(value) ? "'\(value)'" : value
   }
 
-  /// Returns the parameter's definition for this DC/OS version, because another version may define
-  /// the same name differently.
+  /// Returns this version's definition, because another may define the same name differently.
   private func parameter(_ name: String) -> GenconfParameter? {
     GenconfParameters.all.first { $0.name == name && $0.span.contains(version) }
   }
@@ -80,8 +73,8 @@ struct GenconfCauses {
     return paths.first { path in path.allSatisfy { values[$0.name] == $0.value } } ?? []
   }
 
-  /// Returns the alternative sets of conditions under which DC/OS reads a parameter, or another
-  /// parameter that is computed from it.
+  /// Returns the alternative conditions under which DC/OS reads a parameter or one computed from
+  /// it.
   private func paths(to name: String) -> [[GenconfSwitch]] {
     switch parameter(name)?.use.chosen(for: version) {
     case .when(let paths): paths
@@ -98,15 +91,14 @@ struct GenconfCauses {
 }
 
 extension PythonYAML.Document {
-  /// Returns the position of a parameter's value, or of its key if the value starts on a different
+  /// Returns the position of a parameter's value, or of its key if the value starts on another
   /// line.
   func place(of name: String) -> SourcePosition? {
     guard let key = keys[name], let value = values[name] else { return keys[name] }
     return value.line == key.line ? value : key
   }
 
-  /// Returns the position of an item in a parameter's list, or of the parameter if the item is not
-  /// found.
+  /// Returns the position of an item in a parameter's list, or else that of the parameter.
   func place(of item: String, in name: String) -> SourcePosition? {
     guard case .sequence(let items)? = nodes[name]?.content else { return place(of: name) }
     let found = items.first { node in

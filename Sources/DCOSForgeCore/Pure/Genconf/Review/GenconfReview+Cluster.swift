@@ -2,11 +2,10 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// These checks find values in genconf that repeat a setting of the cluster file and no longer
-/// match it. `bootstrap_url` and `master_list` are covered by the address checks instead.
+/// The checks for values that repeat a setting of the cluster file but differ from it. The address
+/// checks cover `bootstrap_url` and `master_list`.
 extension GenconfReview {
-  /// The bundled example configuration uses this resolver, which is the gateway of the default
-  /// network.
+  /// The resolver of the bundled example, which is the default network's gateway.
   private static let shippedResolver = "10.1.1.1"
 
   func staleValueFindings() -> [GenconfFinding] {
@@ -52,9 +51,8 @@ extension GenconfReview {
     )
   }
 
-  /// Warns if the `peer=` address in DC/OS's `ip-detect` script is outside the nodes' network. The
-  /// script that dcosforge ships finds a node's own address as the source address of the route to
-  /// that peer.
+  /// Warns if the `peer=` address in `ip-detect` is outside the nodes' network. The shipped script
+  /// finds a node's address as the source of the route to that peer.
   private func peer(of cluster: ClusterSpec) -> GenconfFinding? {
     guard let script = DetectScripts(given: given).ipDetect(among: contents),
       let line = script.split(separator: "\n").first(where: { $0.hasPrefix("peer=") }),

@@ -2,7 +2,7 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// These checks cover the addresses of the bootstrap node, masters, resolvers and proxies.
+/// The checks of the addresses of the bootstrap node, masters, resolvers and proxies.
 extension GenconfReview {
   // MARK: The bootstrap node
 
@@ -97,8 +97,7 @@ extension GenconfReview {
 
   // MARK: Resolvers
 
-  /// Returns the key that supplies DC/OS's resolvers, which is either `resolvers` in genconf or
-  /// `network.resolvers` in the cluster file.
+  /// The key that supplies DC/OS's resolvers, in genconf or in the cluster file.
   var resolversKey: String {
     document.keys["resolvers"] == nil && cluster?.network.resolvers.isEmpty == false
       ? "network.resolvers" : "resolvers"
@@ -157,7 +156,6 @@ extension GenconfReview {
     }
   }
 
-  /// Warns about `no_proxy` entries with wildcards, which curl does not support.
   func proxies() -> [GenconfFinding] {
     guard values["use_proxy"] == "true" else { return [] }
     // Nodes download DC/OS with curl, whose only wildcard is a lone `*` (see --noproxy in curl(1)).
@@ -169,8 +167,7 @@ extension GenconfReview {
     }
   }
 
-  /// Returns the hosts in `exhibitor_zk_hosts`, or an empty list if DC/OS rejects or ignores that
-  /// parameter.
+  /// The hosts in `exhibitor_zk_hosts`, or none if DC/OS rejects or ignores that parameter.
   var zooKeeperHosts: [URLAuthority] {
     guard !reported.contains("exhibitor_zk_hosts"), let text = values["exhibitor_zk_hosts"] else {
       return []
@@ -178,9 +175,9 @@ extension GenconfReview {
     return text.split(separator: ",").map { URLAuthority(of: $0.trimmingPrefix(" ")) }
   }
 
-  /// Reports an `exhibitor_zk_hosts` entry that points to a master. Exhibitor starts a master's
-  /// ZooKeeper only after it has read its configuration from the external one. The source is
-  /// DC/OS's documentation of `exhibitor_storage_backend: zookeeper`.
+  /// Reports a master in `exhibitor_zk_hosts`. Exhibitor starts a master's ZooKeeper only after
+  /// reading its configuration from the external one (DC/OS's documentation of
+  /// `exhibitor_storage_backend: zookeeper`).
   func zooKeeperFindings() -> [GenconfFinding] {
     let masters = list("master_list")
     let own = zooKeeperHosts.filter {

@@ -2,29 +2,25 @@ import ForgeDCOS
 import ForgeModel
 import ForgeSupport
 
-/// These checks find conflicts with the address ranges that DC/OS and Docker reserve on every node.
+/// The checks for conflicts with the address ranges that DC/OS and Docker reserve on every node.
 extension GenconfReview {
-  /// Represents an address range that DC/OS or Docker reserves on every node.
   struct AddressRange {
     var name: String
-    /// This is the `config.yaml` parameter that sets the reserved IP address range. It is empty if
-    /// the range cannot be configured.
+    /// The parameter that sets the range, or an empty string if it cannot be configured.
     var parameter: String
     var first: UInt32
     var last: UInt32
-    /// This is true if every node has a route for the whole range, and false if only the parts in
-    /// use are routed.
+    /// Whether every node routes the whole range, rather than only the parts in use.
     var isRouted = false
 
-    /// Returns true if the address, which must be inside this reserved range, is certain to be
-    /// unreachable for DC/OS.
+    /// Returns whether the address, which must be in this range, is certainly unreachable for
+    /// DC/OS.
     fileprivate func shadows(_ outer: ExternalAddress) -> Bool {
       outer.isUsedByDCOS && (isRouted || outer.parameter == "master_list")
     }
   }
 
-  /// Represents an address that nodes must be able to reach, and which therefore must be outside
-  /// the reserved ranges.
+  /// An address that nodes must reach, and which therefore must be outside the reserved ranges.
   fileprivate struct ExternalAddress {
     var what: String
     var parameter: String
@@ -58,8 +54,7 @@ extension GenconfReview {
     return (found + planned).compactMap(\.self)
   }
 
-  /// Reports reserved ranges that contain an address that nodes must reach, or that overlap the
-  /// planned cluster's network.
+  /// Reports reserved ranges that contain an external address or overlap the cluster's network.
   func overlaps() -> [GenconfFinding] {
     guard !values.isEmpty else { return [] }
     let addresses = externalAddresses()
@@ -106,10 +101,9 @@ extension GenconfReview {
     }
   }
 
-  /// Reports the nodes of an imported cluster whose addresses are inside a reserved range. Nodes
-  /// are checked individually because an imported cluster has no network definition. The finding is
-  /// an error only for a range that an upgrade introduces. Otherwise it is a warning, because the
-  /// cluster may already run that way and an error would block `plan` and `repair`.
+  /// Reports the nodes of an imported cluster, which defines no network, inside a reserved range.
+  /// Only a range that an upgrade introduces is an error, because the cluster may already run with
+  /// the others, and an error would block `plan` and `repair`.
   func importedOverlaps() -> [GenconfFinding] {
     guard let cluster, cluster.imported != nil, !values.isEmpty else { return [] }
     let checked = Set(externalAddresses().map(\.address))
@@ -139,9 +133,8 @@ extension GenconfReview {
       isRouted: isRouted)
   }
 
-  /// Predicts Docker's bridge network, which is the first of its default ranges that overlaps none
-  /// of a node's routes or resolvers. This follows `FindAvailableNetwork` in libnetwork's
-  /// netutils/utils_linux.go.
+  /// Docker's predicted bridge network, the first default range that overlaps no route or resolver
+  /// (`FindAvailableNetwork` in libnetwork's netutils/utils_linux.go).
   private var dockerBridge: IPv4Network? {
     let ranges =
       (17...31).map { "172.\($0).0.0/16" } + (0..<16).map { "192.168.\($0 * 16).0/20" }
@@ -160,8 +153,7 @@ extension GenconfReview {
     return [docker].compactMap(\.self) + Self.ranges(with: values)
   }
 
-  /// Returns the ranges that DC/OS reserves with these parameter values, regardless of the nodes'
-  /// network.
+  /// Returns the ranges that DC/OS reserves with these values, regardless of the nodes' network.
   static func ranges(with values: [String: String]) -> [AddressRange] {
     var ranges: [AddressRange?] = [
       range("DC/OS's own DNS 198.51.100.0/29", "", .string("198.51.100.0/29"), isRouted: true)
