@@ -1,8 +1,9 @@
 import Foundation
 import PackagePlugin
 
-/// Embeds the scripts in a target's `Scripts/` directory in the executable. For example, `a-b.sh`
-/// becomes `PackageResources.a_b_sh`. SwiftPM's `embedInCode` is not used because it writes an
+/// A plugin that embeds the scripts in a target's `Scripts/` directory in the executable.
+///
+/// For example, `a-b.sh` becomes `PackageResources.a_b_sh`. SwiftPM's `embedInCode` writes an
 /// integer literal for each byte, which takes half a minute to compile.
 @main struct EmbedScripts: BuildToolPlugin {
   private static let generator = #"""

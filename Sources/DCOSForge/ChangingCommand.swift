@@ -4,8 +4,7 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Commands that change the cluster hold its lock, show progress, and save a diagnostic bundle on
-/// failure.
+/// A command that changes the cluster.
 protocol ChangingCommand: Sendable {
   var session: SessionOptions { get }
   var lock: LockOptions { get }
@@ -13,8 +12,8 @@ protocol ChangingCommand: Sendable {
 }
 
 extension ChangingCommand {
-  /// Runs `body` under the cluster lock, shows its progress, and saves a diagnostic bundle on
-  /// failure. Unless `body` returns success, its status is thrown as the exit code.
+  /// Runs `body` under the cluster lock, shows its progress, and saves evidence on failure. Any
+  /// status other than success is thrown as the exit code.
   func change(
     _ opened: Session, as command: Command, _ confirmation: Confirmation, expected: Duration? = nil,
     _ body: @escaping @Sendable (Session, TerminalDelegate) async throws -> ExitStatus

@@ -70,8 +70,7 @@ struct DCOSForge: AsyncParsableCommand {
         ]),
     ])
 
-  /// Runs the command and exits with its exit code. A failure to write the output takes precedence
-  /// over the command's own exit code.
+  /// Runs the command and exits. A failure to write the output overrides the command's exit code.
   static func main() async {
     checkProcess(files: ct_prepare())
     let status = await parseAndRun()
@@ -90,7 +89,7 @@ struct DCOSForge: AsyncParsableCommand {
     Glibc.exit(ExitStatus.internalFault.rawValue)
   }
 
-  /// A command needs this many file descriptors in addition to those for its connections to nodes.
+  /// The number of file descriptors that a command needs besides its connections to nodes.
   private static let neededFiles = 64
 
   /// Exits if the open file limit is too low or /proc is not mounted. libdispatch traps when it
@@ -148,7 +147,7 @@ struct DCOSForge: AsyncParsableCommand {
     }
   }
 
-  /// Prints the error and returns the exit status that corresponds to it.
+  /// Prints the error and returns its exit status.
   static func report(_ error: any Error) -> ExitStatus {
     let (status, cause) = print(error)
     ScriptOutput.finish(with: status, cause: cause)
@@ -187,7 +186,7 @@ struct DCOSForge: AsyncParsableCommand {
   }
 }
 
-/// This error is thrown when the cluster file or the DC/OS configuration fails validation.
+/// An error in the cluster file or the DC/OS configuration.
 struct InvalidConfiguration: Error {
   var findings: [Finding]
 

@@ -4,9 +4,8 @@ import FoundationEssentials
 import Glibc
 import SystemPackage
 
-/// Finds programs on the workstation, such as `ssh`, and runs them in place of this process.
+/// A program on the workstation, such as `ssh`, that runs in place of this process.
 enum ExternalProgram {
-  /// Returns the path of the first executable with this name in `PATH`.
   static func find(_ name: String) -> String? {
     (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
       .map { "\($0)/\(name)" }.first(where: isProgram)
@@ -18,8 +17,7 @@ enum ExternalProgram {
       && FileManager.default.isExecutableFile(atPath: path)
   }
 
-  /// Replaces this process with the program `words[0]`, as execv(3) does. Returns only if the
-  /// program is not in `PATH`.
+  /// Replaces this process with the program `words[0]`. Returns only if it is not in `PATH`.
   static func exec(_ words: [String]) throws {
     guard let path = find(words[0]) else { return }
     _ = OutputQueue.standard.finish()

@@ -2,15 +2,12 @@ import ForgeModel
 import ForgeSSH
 import ForgeSupport
 
-/// Asks the operator to confirm unknown host keys, as `ssh` does, but with a single prompt for many
-/// hosts.
+/// A prompt that confirms unknown host keys as `ssh` does, but for many hosts at once.
 enum HostKeyPrompt {
-  /// At most this many hosts are scanned concurrently, because a jump host's sshd drops connections
-  /// beyond ten (`MaxStartups`).
+  /// A limit that stays below a jump host's `MaxStartups`: sshd drops connections beyond ten.
   private static let maxConcurrentScans = 8
 
-  /// Shows the hosts' keys and adds them to known_hosts. Throws a `refused` error unless
-  /// `accepting` is true or the operator types yes. A host that offers no key is skipped and
+  /// Shows the hosts' keys and, once confirmed, adds them to known_hosts. A host that offers no key
   /// remains unknown.
   static func verify(_ hosts: [OperatorLogin], accepting: Bool) async throws(ForgeError) {
     let keys = await withTaskGroup(of: OpenSSH.OfferedKey?.self) { group in

@@ -9,11 +9,9 @@ import FoundationEssentials
 import Glibc
 import SystemPackage
 
-/// Reads and writes the files that `import` produces: the cluster file and the `genconf/`
-/// directory.
+/// The files that `import` produces: the cluster file and the `genconf/` directory.
 struct ImportedFiles {
-  /// Contains the files that an earlier import wrote, including any edits that the operator has
-  /// made since.
+  /// The files of an earlier import, including any edits since.
   struct Earlier {
     var spec: ClusterSpec
     var bytes: [UInt8]
@@ -23,9 +21,8 @@ struct ImportedFiles {
 
   let config: String
 
-  /// This file in `genconf/` records the DC/OS configuration that the last import found on the
-  /// cluster. The next import compares the files in `genconf/` against it to detect the operator's
-  /// edits.
+  /// The file in `genconf/` that records the DC/OS configuration that the last import found. The
+  /// next import compares against it to detect the operator's edits.
   private static let baseName = ".imported"
 
   private var directory: FilePath { FilePath(config).removingLastComponent() }
@@ -37,8 +34,6 @@ struct ImportedFiles {
       .read(bytes, file: config, baseDirectory: base.lexicallyNormalized().string)
   }
 
-  /// Reads the files of an earlier import. Returns nil unless the cluster file and `genconf/` both
-  /// exist, are readable, and describe an imported cluster.
   func earlier() -> Earlier? {
     guard let bytes = try? Copy.contents(of: config), let spec = read(bytes).cluster,
       spec.imported != nil
@@ -61,9 +56,9 @@ struct ImportedFiles {
       ])
   }
 
-  /// Merges a new import into the files of an earlier one. Returns nil if the earlier files
-  /// describe a different cluster. Throws if the record of the earlier import is unreadable,
-  /// because the operator's edits would then be replaced.
+  /// Merges a new import into the files of an earlier one, or returns nil if they describe another
+  /// cluster. Throws if the earlier import's record is unreadable, because edits would then be
+  /// lost.
   func merging(
     _ cluster: ImportedCluster, into earlier: Earlier, options: OperatorLogin
   ) throws(ForgeError) -> Reimport? {
@@ -84,8 +79,7 @@ struct ImportedFiles {
     ) { read($0).cluster }
   }
 
-  /// Returns the DC/OS configuration that the last import found, or nil if there is no such record.
-  /// Throws a `refused` error if the record may exist, but cannot be read.
+  /// Returns the DC/OS configuration that the last import found, or nil if there is no record.
   static func base(of spec: ClusterSpec) throws(ForgeError) -> String? {
     let path = "\(spec.dcos.genconf)/\(baseName)"
     if unsafe access(path, F_OK) != 0, errno == ENOENT { return nil }
@@ -102,9 +96,8 @@ struct ImportedFiles {
     }
   }
 
-  /// Throws a `refused` error if `genconf/` contains the `.imported` file of an earlier import.
-  /// Call this method after failing to read that import's files. They may contain the operator's
-  /// edits, which a new import would replace.
+  /// Throws if `genconf/` has the record of an earlier import. Call this method after failing to
+  /// read that import's files, which may contain edits that a new import would replace.
   func refuseUnreadable() throws(ForgeError) {
     let path = "\(genconf)/\(Self.baseName)"
     guard FileManager.default.fileExists(atPath: path) else { return }
@@ -116,10 +109,11 @@ struct ImportedFiles {
       ])
   }
 
-  /// Writes the cluster file and `genconf/`. Returns the paths of all written files, starting with
-  /// the DC/OS configuration, and the paths of the files whose contents changed. The cluster file
-  /// is written after `genconf/`, so that its presence implies that the other files exist. The
-  /// `.imported` record is written last, so that an interrupted update is repeated.
+  /// Writes the files, and returns all their paths, starting with the DC/OS configuration, and
+  /// those that changed.
+  ///
+  /// The cluster file is written after `genconf/`, so that its presence implies the other files.
+  /// The `.imported` record is written last, so that an interrupted update is repeated.
   func write(_ cluster: ImportedCluster, update: Reimport?, earlier: Earlier?) throws -> (
     paths: [String], changed: [String]
   ) {

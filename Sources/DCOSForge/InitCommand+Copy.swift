@@ -6,8 +6,7 @@ import FoundationEssentials
 import Glibc
 import SystemPackage
 
-/// Implements `init --from`, which writes the configuration files for a practice copy of another
-/// cluster.
+/// The implementation of `init --from`, which writes a practice copy of another cluster.
 extension InitCommand {
   private struct Output {
     var path: String
@@ -92,8 +91,8 @@ extension InitCommand {
     return outputs
   }
 
-  /// Writes the output files. Throws a `refused` error before writing anything if an output would
-  /// overwrite one of `originals`, or if an output already exists and `--force` was not given.
+  /// Writes the files, or none of them if one would overwrite one of `originals`, or any existing
+  /// file without `--force`.
   private func write(_ outputs: [Output], sparing originals: [String]) throws {
     let directories = outputs.map { FilePath($0.path).removingLastComponent().string }
     let spared = Set(originals.compactMap { Self.identity(of: $0) })
@@ -117,8 +116,7 @@ extension InitCommand {
     for output in outputs { try replaceFile(output.path, with: output.bytes, mode: output.mode) }
   }
 
-  /// Returns the file's device and inode numbers, following symbolic links. Returns nil if the file
-  /// does not exist.
+  /// Returns the file's device and inode numbers, following symbolic links.
   private static func identity(of path: String) -> [UInt64]? {
     var status = stat()
     guard unsafe stat(path, &status) == 0 else { return nil }

@@ -5,26 +5,21 @@ import ForgeModel
 import ForgeReporting
 import ForgeState
 
-/// Collects the errors and warnings that `validate` finds in the cluster file and the DC/OS
-/// configuration.
+/// The errors and warnings that `validate` finds in the cluster file and the DC/OS configuration.
 struct InputReport {
-  /// This is the cluster that the cluster file describes, or nil if no file was read or the file
-  /// has errors.
+  /// The cluster, or nil if no cluster file was read or it has errors.
   private(set) var spec: ClusterSpec?
-  /// Lists the errors and warnings, with those about the cluster file before those about the DC/OS
-  /// configuration.
+  /// The findings about the cluster file, then those about the DC/OS configuration.
   private(set) var findings: [Finding] = []
-  /// These records contain the same findings as ``findings``, for machine-readable output.
+  /// The same findings, for machine-readable output.
   private(set) var records: [FindingRecord] = []
-  /// The verdict says whether the DC/OS installer would accept the configuration. It is nil if no
-  /// configuration was evaluated.
+  /// Whether the DC/OS installer would accept the configuration, or nil if none was evaluated.
   private(set) var verdict: GenconfEvaluation.Verdict?
   private var version = DCOSVersion.default
   private var upgrade: UpgradeFindings?
   private var name = ""
 
-  /// Validates a genconf directory without a cluster file. To check an upgrade as well, pass the
-  /// version that the nodes currently run as `installed`.
+  /// Validates a genconf directory without a cluster file, and any upgrade from `installed`.
   init(
     genconf: String, _ version: DCOSVersion, from installed: DCOSVersion?, _ silenced: Set<String>
   ) throws(ForgeError) {
@@ -48,8 +43,7 @@ struct InputReport {
     add(review, contents, silenced)
   }
 
-  /// Validates a cluster file and its genconf directory. If `genconf` is not nil, it overrides the
-  /// directory that the cluster file names.
+  /// Validates a cluster file and its genconf directory, which `genconf` overrides.
   init(
     _ options: ClusterOptions, genconf: String?, version: DCOSVersion?,
     from installed: DCOSVersion?, _ silenced: Set<String>
@@ -119,10 +113,9 @@ struct InputReport {
     records += review.evaluation.findings.map { FindingRecord($0, in: contents.configPath) }
   }
 
-  /// Returns true if `validate` must fail. In strict mode, warnings count as errors.
   func fails(isStrict: Bool) -> Bool { findings.contains { $0.severity == .error || isStrict } }
 
-  /// Returns the summary lines that follow the findings in text output.
+  /// Returns the lines that follow the findings in text output.
   func summary(isVerbose: Bool, isStrict: Bool) -> [String] {
     var lines: [String] = []
     let isValid = !fails(isStrict: isStrict)

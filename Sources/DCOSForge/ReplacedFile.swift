@@ -1,8 +1,7 @@
 import ForgeModel
 import ForgeState
 
-/// Writes a local file atomically. If a file with different contents already exists, it is kept as
-/// a numbered copy.
+/// Writes a local file atomically, and keeps a numbered copy of any different contents.
 func replaceFile(_ path: String, with bytes: [UInt8], mode: UInt16) throws(ForgeError) {
   let file = try AtomicFile(at: path)
   try file.write(bytes)

@@ -15,8 +15,7 @@ struct ScriptOutput {
 
   private static let current = Locked(ScriptOutput())
 
-  /// Returns whether a command line asks for JSON. The parser cannot say, as it may reject the
-  /// line.
+  /// Returns whether a command line asks for JSON, even one that the parser rejects.
   static func isRequested(by arguments: some Sequence<String>) -> Bool {
     let options = Array(arguments.prefix { $0 != "--" })
     let words = options.flatMap { $0.split(separator: "=", maxSplits: 1) }

@@ -16,8 +16,8 @@ struct DryRun: ParsableArguments {
 }
 
 extension Session {
-  /// Prints the plan that `body` returns, for `--dry-run`. This applies the same safety checks as
-  /// ``locked(_:_:policy:_:)``, but takes no lock and creates no keys.
+  /// Prints the plan that `body` returns, with the safety checks of ``locked(_:_:policy:_:)`` but
+  /// without taking a lock or creating keys.
   func dryRun(_ command: Command, as output: OutputFormat, _ body: (Session) async throws -> Plan)
     async throws
   {
@@ -52,8 +52,8 @@ extension Session {
     return Workflow(request, wanted, context: context)
   }
 
-  /// Returns the unreachable hypervisors that a run would skip, by name. If no hypervisor is
-  /// reachable, the result is empty, because a run needs at least one.
+  /// Returns the unreachable hypervisors that a run would skip, by name. The result is empty if
+  /// none is reachable, because a run needs at least one.
   func unreachableHosts() async throws -> [String: ForgeError] {
     guard spec.hypervisors.count > 1 else { return [:] }
     let answers = try await context().hypervisors.onEach {
@@ -67,8 +67,7 @@ extension Session {
     return errors.count < answers.count ? errors : [:]
   }
 
-  /// Prints the plan. Throws a nonzero exit code if the plan is refused, is incomplete because a
-  /// node or hypervisor is unreachable, or has changes.
+  /// Prints the plan, and throws an exit code if it is refused, is incomplete or has changes.
   func show(_ plan: Plan, of command: String, as output: OutputFormat) throws {
     let estimate = estimate(plan)
     switch output {

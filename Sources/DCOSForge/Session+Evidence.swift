@@ -7,13 +7,11 @@ import ForgeRedaction
 import ForgeState
 
 extension Session {
-  /// Returns a redaction that removes the cluster's private keys from output.
   var redaction: Redaction {
     Redaction(privateKeys: stateDirectory.secrets(user: user, keys))
   }
 
-  /// Collects a diagnostic bundle from the nodes and the hypervisors. Throws only if the SSH client
-  /// cannot be set up at all.
+  /// Collects evidence from the nodes and hypervisors. Throws only if SSH cannot be set up at all.
   func evidence(occasion: String) async throws(ForgeError) -> EvidenceBundle {
     let evidence = Evidence(
       spec, keys: keys, context: try context(), redaction: redaction)
@@ -29,10 +27,10 @@ extension Session {
       ])
   }
 
-  /// Runs a command that changes the cluster, and saves files that describe the result. If the
-  /// command fails because of a problem in the cluster, this saves a diagnostic bundle and an HTML
-  /// report. After a successful `up` that changed something, it saves only the report. A failure to
-  /// save either one does not change the command's result.
+  /// Runs `body`, and saves evidence and a report if it fails because of a problem in the cluster.
+  ///
+  /// A successful `up` with changes saves only the report. A failure to save does not change the
+  /// result.
   func runSavingEvidence(
     _ command: Command, _ body: () async throws -> (ExitStatus, ClusterHealth?)
   ) async throws -> ExitStatus {
@@ -46,8 +44,7 @@ extension Session {
     }
   }
 
-  /// Saves the HTML report and the diagnostic bundle concurrently, because each has to wait for
-  /// unresponsive nodes.
+  /// Saves the report and the evidence concurrently, because each waits for unresponsive nodes.
   private func saveReportAndEvidence(
     of command: Command, _ status: ExitStatus, _ health: ClusterHealth?
   ) async {

@@ -7,12 +7,11 @@ import ForgeState
 import FoundationEssentials
 
 extension Session {
-  /// Reads the input files (image, installer, genconf, CA certificates and scripts) and returns the
-  /// desired state of the cluster.
+  /// Reads the input files and returns the desired state of the cluster.
   ///
-  /// For a new cluster, this throws a single error that lists every missing file. An existing
-  /// cluster needs its image and installer only if the plan uses them. `repair` applies no
-  /// configuration changes, so it needs an input file of any kind only if the plan uses that file.
+  /// For a new cluster, one error lists every missing file. An existing cluster needs its image and
+  /// installer only if the plan uses them. `repair` applies no configuration changes, so it needs
+  /// no input file that the plan does not use.
   func wanted(for command: Command = .up) async throws -> WantedCluster {
     Console.standard.print(warnings)
     let repairs = command == .repair
@@ -100,9 +99,9 @@ extension Session {
     }
   }
 
-  /// Returns the images recorded in the VMs' metadata, or nil if no reachable hypervisor has a VM
-  /// or a pool of this cluster. If `needsAllHosts` is true, an unreachable hypervisor throws the
-  /// error that planning would throw later, so that nothing is downloaded in vain.
+  /// Returns the images in the VMs' metadata, or nil if no reachable hypervisor has a VM or a pool
+  /// of this cluster. With `needsAllHosts`, an unreachable hypervisor throws before planning would,
+  /// so that nothing is downloaded in vain.
   private func imagesInUse(needsAllHosts: Bool) async throws(ForgeError) -> [String]? {
     guard spec.imported == nil else { return [] }
     let identity = ClusterIdentity(spec)
@@ -139,10 +138,8 @@ extension Session {
     wanted.setMissing(.siteFiles, MissingFile(error))
   }
 
-  /// Returns the DC/OS configuration for the installer, with the values derived from the cluster's
-  /// nodes filled in. Returns nil if the genconf directory cannot be read. Prints any warnings, and
-  /// throws ``InvalidConfiguration`` if DC/OS would reject the configuration or the configuration
-  /// would break nodes.
+  /// Returns the filled-in DC/OS configuration, or nil if the genconf directory cannot be read.
+  /// Throws if DC/OS would reject the configuration or it would break nodes.
   private func evaluatedConfig() throws -> [UInt8]? {
     guard let contents = try? GenconfDirectory(of: spec).contents() else {
       return nil

@@ -9,14 +9,12 @@ import ForgeReporting
 import ForgeState
 
 extension Session {
-  /// Estimates the plan's duration from the journal of earlier runs. Returns nil if no estimate is
-  /// available.
+  /// Estimates the plan's duration from earlier runs.
   func estimate(_ plan: Plan) -> RunEstimate? {
     try? stateDirectory.history().estimate(plan, of: spec)
   }
 
-  /// Diagnoses the cluster, writes the HTML report, and returns the report's path. If `file` is
-  /// nil, the report goes into the state directory.
+  /// Writes the HTML report, by default into the state directory, and returns its path.
   func writeReport(
     to file: String? = nil, nodeTimeout: Duration? = nil, health: ClusterHealth? = nil
   ) async throws(ForgeError) -> String {
@@ -29,9 +27,7 @@ extension Session {
     return try page.write(to: file ?? stateDirectory.reportPath)
   }
 
-  /// Writes the HTML report after a run that failed because of a problem in the cluster, or after a
-  /// successful `up` that changed something. Returns a note with the report's path or the error, or
-  /// nil if the run needs no report.
+  /// Writes the HTML report if the run needs one, and returns a note with its path or the error.
   func saveReport(of command: Command, _ status: ExitStatus, _ health: ClusterHealth?) async
     -> String?
   {

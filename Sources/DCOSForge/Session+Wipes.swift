@@ -6,8 +6,7 @@ import ForgePorts
 import ForgeState
 
 extension Session {
-  /// Runs `body`, with a warning before it of each unfinished wipe, and after it of each that has
-  /// changed.
+  /// Runs `body`, warning of unfinished wipes before it and of those that changed after it.
   func reportingWipes<Value>(
     around command: Command, _ body: (Session) async throws -> Value
   ) async throws -> Value {
@@ -31,7 +30,6 @@ extension Session {
     }
   }
 
-  /// Prints a warning for each unfinished wipe, for a command that only plans.
   func warnOfUnfinishedWipes() async { warn(of: await readWipes()?.wipes ?? []) }
 
   func checkingKeys(of shell: any RemoteShell) -> KeyCheckingShell {

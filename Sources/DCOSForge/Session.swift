@@ -13,25 +13,24 @@ import ForgeState
 import ForgeSupport
 import FoundationEssentials
 
-/// Bundles the cluster file, the state directory and the keys that a command needs to work on a
-/// cluster.
+/// The cluster file, state directory and keys that a command needs to work on a cluster.
 struct Session {
   var spec: ClusterSpec
   let file: ClusterFileInput
-  /// These are the cluster file's warnings. Only commands that create a plan print them.
+  /// The cluster file's warnings, which only commands that create a plan print.
   let warnings: [Finding]
   private(set) var stateDirectory: StateDirectory
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
   let clock = SystemClock()
-  /// Maps the name of each hypervisor on which the run could not acquire the cluster's lease to the
-  /// error that prevented it. The run avoids these hypervisors even if they become reachable again.
+  /// The errors of the hypervisors on which the run could not acquire the lease, by name. The run
+  /// avoids these hypervisors even if they become reachable again.
   var unreachable: [String: ForgeError] = [:]
   /// The time limit of a command that only reads the hypervisors, and its connections to them.
   var limit: (duration: Duration, hypervisors: Hypervisors)?
 
-  /// Returns the session for a command that waits at most `duration` for a hypervisor. All its
-  /// contexts share the connections, so that a silent hypervisor costs that time only once.
+  /// Returns a session that waits at most `duration` for a hypervisor. Its contexts share the
+  /// connections, so that a silent hypervisor costs that time only once.
   func limited(to duration: Duration?) -> Session {
     guard let duration, duration > .zero else { return self }
     var session = self
@@ -40,8 +39,7 @@ struct Session {
     return session
   }
 
-  /// Returns a copy of the session with the keys reloaded from the state directory, because a run
-  /// may have replaced them.
+  /// The session with its keys reloaded, because a run may have replaced them.
   var current: Session {
     get throws(ForgeError) {
       var session = self
@@ -51,16 +49,14 @@ struct Session {
     }
   }
 
-  /// Throws a `refused` error if the built-in default cluster is in use, but the existing VMs were
-  /// created from a cluster file.
+  /// Throws if the built-in cluster is in use, but the VMs were created from a cluster file.
   func checkBuiltInCluster() async throws(ForgeError) {
     guard file.isBuiltIn else { return }
     let domains = try await context().hypervisors.domains()
     if let refusal = ClusterIdentity(spec).builtInRefusal(among: domains) { throw refusal }
   }
 
-  /// Throws a `refused` error if the VMs that carry this cluster's name belong to a different
-  /// cluster.
+  /// Throws if the VMs that carry this cluster's name belong to a different cluster.
   @discardableResult
   func checkOwnership(comparingIDs: Bool = true) async throws(ForgeError) -> ClusterOwnership {
     let ownership = try await ClusterOwnership.read(spec, keys: keys, context: try context())
@@ -68,8 +64,7 @@ struct Session {
     return ownership
   }
 
-  /// Records the cluster's hypervisors in the state directory, to distinguish this cluster from
-  /// others with the same name.
+  /// Records the hypervisors in the state directory, to tell apart clusters of the same name.
   private func recordHypervisors() async throws(ForgeError) {
     var names: [String: String] = [:]
     let skipped = spec.hypervisors.filter { unreachable[$0.name] != nil }.map(\.uri)
@@ -79,8 +74,7 @@ struct Session {
     try stateDirectory.record(names, of: spec)
   }
 
-  /// Creates keys for the VMs that do not exist yet, and returns a session that includes them. A
-  /// key that a node already has is never replaced.
+  /// Creates keys for the VMs that do not exist yet. A node's existing key is never replaced.
   private func preparingKeys(
     for command: Command, _ policy: LeasePolicy
   ) async throws(ForgeError) -> Session {
@@ -102,8 +96,8 @@ struct Session {
     return try current.withMissingKeys(ownership)
   }
 
-  /// Checks that the VMs belong to this cluster. If the state directory has none of the VMs' keys,
-  /// this also throws a refusal or prints a warning, depending on the command.
+  /// Checks that the VMs belong to this cluster. If the state directory has none of their keys, the
+  /// command determines whether that is a refusal or a warning.
   func checkOwnership(for command: Command) async throws(ForgeError) -> ClusterOwnership {
     let ownership = try await checkOwnership(comparingIDs: command.comparesClusterIDs)
     if command.withoutKeys == .refuses, let error = ownership.obstacle { throw error.asRefusal }
@@ -122,9 +116,8 @@ struct Session {
     return session
   }
 
-  /// Runs `body` while holding the cluster's local lock and its leases, so that no other run on any
-  /// workstation can work on the cluster. Before `body` is called, the keys of all VMs that are yet
-  /// to be created are saved in the state directory.
+  /// Runs `body` under the local lock and the leases, which exclude runs on any workstation. The
+  /// keys of all VMs that are yet to be created are saved first.
   func locked<Value: Sendable>(
     _ command: Command, _ options: LockOptions, policy: LeasePolicy? = nil,
     _ body: @escaping @Sendable (Session) async throws -> Value
@@ -175,8 +168,7 @@ struct Session {
     }
   }
 
-  /// Returns a context that is connected to the hypervisors in the cluster file. SSH logins to the
-  /// nodes use `identity`, or the cluster's own user key if `identity` is nil.
+  /// Returns a context whose SSH logins use `identity`, or by default the cluster's user key.
   func context(
     identity: KeyPair? = nil, sink: @escaping @Sendable (Event) -> Void = { _ in }
   ) throws(ForgeError) -> ForgeContext {
@@ -205,6 +197,6 @@ struct Session {
 }
 
 struct MultipleErrors: Error {
-  /// The first error determines the exit code.
+  /// The errors, of which the first determines the exit code.
   var errors: [ForgeError]
 }

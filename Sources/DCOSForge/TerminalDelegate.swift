@@ -13,7 +13,7 @@ struct TerminalDelegate: RunDelegate {
   let session: Session
   let view: RunView
   let confirmation: Confirmation
-  /// This is the result of the last run's health check, or nil if that check did not pass.
+  /// The result of the last run's health check, or nil if that check did not pass.
   let health = Locked<ClusterHealth?>(nil)
 
   var isAttended: Bool { !confirmation.yes && !view.isJSON && Console.standard.isInteractive }

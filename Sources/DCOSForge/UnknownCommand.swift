@@ -2,11 +2,9 @@ import ArgumentParser
 import ForgeModel
 import ForgeSupport
 
-/// Suggests corrections for a mistyped command, because ArgumentParser makes suggestions only for
-/// options.
+/// Suggestions for a mistyped command, which ArgumentParser makes only for options.
 enum UnknownCommand {
-  /// Maps command names from Terraform, Vagrant, kubectl and Docker Compose to their dcosforge
-  /// equivalents.
+  /// The equivalents of commands from Terraform, Vagrant, kubectl and Docker Compose.
   private static let synonyms = [
     "upgrade": ["up"], "update": ["up"], "create": ["up"], "install": ["up"], "deploy": ["up"],
     "down": ["stop", "destroy"], "halt": ["stop"], "shutdown": ["stop"], "reboot": ["restart"],
@@ -15,8 +13,7 @@ enum UnknownCommand {
     "revert": ["restore"],
   ]
 
-  /// Returns an "unknown command" error with suggestions. Returns nil if the arguments begin with a
-  /// known command or with an option.
+  /// Returns an error with suggestions, or nil if the arguments begin with a command or an option.
   static func error(
     in arguments: ArraySlice<String>, of parent: any ParsableCommand.Type = DCOSForge.self,
     named path: String = "dcosforge"

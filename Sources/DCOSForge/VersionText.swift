@@ -6,10 +6,8 @@ import ForgeSSH
 import ForgeSupport
 
 enum VersionText {
-  /// Returns the output of `--version`: the version number on a line of its own, then the commit if
-  /// it is known, then the library versions. ArgumentParser evaluates this property for every
-  /// command. The details are computed only for `--version`, so that other commands do not wait for
-  /// libvirt to load.
+  /// The output of `--version`. ArgumentParser evaluates this for every command, so the details are
+  /// computed only for `--version`; other commands do not wait for libvirt to load.
   static var text: String {
     guard CommandLine.arguments.contains("--version") else { return ToolVersion.number }
     let commit = unsafe String(cString: ct_commit())

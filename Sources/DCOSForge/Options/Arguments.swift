@@ -15,16 +15,15 @@ extension NodeRole: ExpressibleByArgument {
 extension Wait.Goal: ExpressibleByArgument {}
 
 extension String {
-  /// Converts a command-line argument to a local path by expanding a leading `~`.
+  /// The argument as a local path, with a leading `~` expanded.
   var asPath: String { expandingHome(ProcessInfo.processInfo.environment) }
 }
 
-/// Parses a DC/OS version from the command line, and rejects versions that dcosforge does not
-/// support.
+/// A supported DC/OS version.
 struct Release: ExpressibleByArgument {
   var version: DCOSVersion
 
-  /// Shell completion offers the newest version of each release branch.
+  /// The newest version of each release branch.
   static var defaultCompletionKind: CompletionKind { .list(DCOSVersion.newest.map(\.description)) }
 
   init?(argument: String) {
@@ -33,7 +32,7 @@ struct Release: ExpressibleByArgument {
   }
 }
 
-/// Parses a range of simulation seeds from the command line, in the form `first..last`.
+/// A range of simulation seeds, in the form `first..last`.
 struct SeedRange: ExpressibleByArgument {
   let range: ClosedRange<UInt64>
 
@@ -46,7 +45,7 @@ struct SeedRange: ExpressibleByArgument {
   }
 }
 
-/// Parses a duration from the command line, such as `90s`, `10m` or `1h30m`.
+/// A duration such as `90s`, `10m` or `1h30m`.
 struct TimeLimit: ExpressibleByArgument {
   var duration: Duration
 

@@ -5,8 +5,9 @@ import ForgeState
 import ForgeSupport
 import FoundationEssentials
 
-/// These options are shared by the commands that work on a cluster and print either text or JSON.
-/// The option groups here must not contain further groups, because each level of nesting makes
+/// The options of the commands that work on a cluster and print text or JSON.
+///
+/// The groups here must not contain further groups, because each level of nesting makes
 /// ArgumentParser's checks take four times as long in a debug build.
 struct SessionOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
@@ -16,16 +17,13 @@ struct SessionOptions: ParsableArguments {
 
   var output: OutputFormat { format.output }
 
-  /// Reads the cluster file and opens the cluster's state directory.
   func open() throws -> Session { try stateDirectory.open(cluster) }
 }
 
-/// These options locate the cluster file and the cluster's state directory.
 struct ClusterLocationOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var stateDirectory: DirectoryOptions
 
-  /// Reads the cluster file and opens the cluster's state directory.
   func open() throws -> Session { try stateDirectory.open(cluster) }
 }
 
@@ -41,8 +39,8 @@ struct ClusterOptions: ParsableArguments {
 
   func validate() { GivenOptions.parsed.withLock { $0.config = config } }
 
-  /// Reads the cluster file. If there is no cluster file and the built-in cluster is used, prints a
-  /// note, because the operator may be in the wrong directory.
+  /// Reads the cluster file. A fallback to the built-in cluster prints a note, because the operator
+  /// may be in the wrong directory.
   func read() throws(ForgeError) -> (input: ClusterFileInput, reading: ClusterFileReader.Reading) {
     let environment = ProcessInfo.processInfo.environment
     let input = try ClusterFileInput.load(path: config, environment: environment)
@@ -56,9 +54,8 @@ struct ClusterOptions: ParsableArguments {
     return (input, reading)
   }
 
-  /// Returns the cluster, its file and the file's warnings. Throws ``InvalidConfiguration`` if the
-  /// file has errors. Warnings about VM sizes are omitted unless `checkingSizes` is true, because
-  /// the plan that creates or resizes such a VM reports them.
+  /// Returns the cluster, its file and its warnings. Those about VM sizes are omitted unless
+  /// `checkingSizes` is true, because the plan that creates or resizes such a VM reports them.
   func cluster(checkingSizes: Bool = false) throws -> (
     spec: ClusterSpec, file: ClusterFileInput, warnings: [Finding]
   ) {
@@ -70,7 +67,7 @@ struct ClusterOptions: ParsableArguments {
     return (cluster, input, reading.findings.filter { !omitted.contains($0.id) })
   }
 
-  /// Reads the cluster file, prints its warnings, and returns the cluster.
+  /// Returns the cluster and prints the warnings about its file.
   func specWithWarnings(checkingSizes: Bool = false) throws -> ClusterSpec {
     let (spec, _, warnings) = try cluster(checkingSizes: checkingSizes)
     Console.standard.print(warnings)
@@ -90,7 +87,6 @@ struct DirectoryOptions: ParsableArguments {
 
   func validate() { GivenOptions.parsed.withLock { $0.stateDir = stateDir } }
 
-  /// Reads the cluster file, and loads the cluster's keys from its state directory.
   func open(_ cluster: ClusterOptions) throws -> Session {
     let (spec, file, warnings) = try cluster.cluster()
     let stateDirectory = try StateDirectory(root: root, cluster: spec.name).selecting(spec)
@@ -100,7 +96,6 @@ struct DirectoryOptions: ParsableArguments {
       keys: keys)
   }
 
-  /// Returns the parent directory of all clusters' state directories.
   var root: String {
     get throws(ForgeError) {
       if let stateDir { return stateDir.asPath }

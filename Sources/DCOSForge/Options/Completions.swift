@@ -8,18 +8,17 @@ import ForgeSimulation
 import ForgeState
 import FoundationEssentials
 
-/// Provides shell completions for option and argument values. Completions read only the cluster
-/// file and the journal, and never contact a hypervisor or a node. If a file cannot be read, they
-/// offer nothing and print no error.
+/// The shell completions for option and argument values. They never contact a hypervisor or a node,
+/// and print no error if a file cannot be read.
 enum Completions {
-  /// Completes node names, including the next name in a comma-separated node set such as `lxzk01,`.
+  /// The node names, also as the next name in a node set such as `lxzk01,`.
   static let nodes = CompletionKind.custom { words, _, typed in
     guard let cluster = cluster(words) else { return [] }
     let set = typed.lastIndex(of: ",").map { String(typed[...$0]) } ?? ""
     return cluster.nodes.map { set + $0.name.description }
   }
 
-  /// Completes the faults that `rehearse --fault` can inject, using the cluster's own node names.
+  /// The faults that `rehearse --fault` can inject.
   static let faults = CompletionKind.custom { words, _, _ in
     let names = cluster(words)?.nodes.map(\.name.description) ?? []
     return FaultSyntax.patterns.flatMap { pattern in
@@ -27,7 +26,6 @@ enum Completions {
     }
   }
 
-  /// Completes the run numbers that appear in the cluster's journal.
   static let runs = CompletionKind.custom { words, _, _ in
     guard let name = cluster(words)?.name,
       let root = try? StateDirectory.defaultRoot(environment: ProcessInfo.processInfo.environment),
@@ -36,14 +34,13 @@ enum Completions {
     return history.runs.map { String($0.number) }
   }
 
-  /// Completes the names that `explain` accepts: DC/OS parameters and the IDs that commands print.
+  /// The names that `explain` accepts.
   static let subjects = CompletionKind.custom { _, _, _ in
     GenconfParameters.all.map(\.name) + Glossary.ids
   }
 
   static let clusterFile = CompletionKind.file(extensions: ["yaml", "yml"])
 
-  /// Reads the cluster file that the command line being completed refers to.
   private static func cluster(_ words: [String]) -> ClusterSpec? {
     let environment = ProcessInfo.processInfo.environment
     let path = file(in: words) ?? environment[ClusterFileInput.variable]
@@ -55,8 +52,8 @@ enum Completions {
     return input.reading(environment: environment).cluster
   }
 
-  /// Returns the value of `-c` or `--config` in the command line being completed. Quotes are
-  /// removed and `~/` is expanded, because shells pass the words exactly as they were typed.
+  /// Returns the value of `-c` or `--config`. Quotes are removed and `~/` is expanded, because
+  /// shells pass the words exactly as they were typed.
   private static func file(in line: [String]) -> String? {
     let words = Array(line.prefix { $0 != "--" })
     // For `dcosforge ssh`, `--config` is an unrelated flag.

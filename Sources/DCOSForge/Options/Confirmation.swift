@@ -1,7 +1,7 @@
 import ArgumentParser
 import ForgeModel
 
-/// Provides the `--yes` flag and the prompt that precedes a destructive change.
+/// The `--yes` flag and the prompt that precedes a destructive change.
 struct Confirmation: ParsableArguments {
   @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
   var yes = false
@@ -10,9 +10,8 @@ struct Confirmation: ParsableArguments {
 
   init(yes: Bool) { self.yes = yes }
 
-  /// Prompts the operator to type the cluster's name, unless `--yes` was given. With
-  /// `acceptingYes`, the word "yes" also confirms. Throws a `refused` error if the response is
-  /// wrong or standard input is not a terminal.
+  /// Asks for the cluster's name unless `--yes` was given, and throws if it is not typed at a
+  /// terminal.
   func confirm(_ what: String, _ spec: ClusterSpec, acceptingYes: Bool = false)
     async throws(ForgeError)
   {

@@ -4,27 +4,25 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Records the `-c` and `--state-dir` options of the current command line, so that the `dcosforge`
-/// commands that messages suggest can repeat them.
+/// The `-c` and `--state-dir` options of this command line, which suggested commands repeat.
 struct GivenOptions {
   var config: String?
   var stateDir: String?
-  /// This is the cluster that the cluster file describes, or nil until that file has been read.
+  /// The cluster, or nil until the cluster file has been read.
   var cluster: ClusterSpec?
 
-  /// Each option group stores its parsed value here from its `validate()` method.
+  /// The values that each option group stores from its `validate()` method.
   static let parsed = Locked(GivenOptions())
 
   private static let withoutCluster = ["explain", "config schema"]
   private static let withoutState = [
     "validate", "rehearse", "config show", "render config", "endpoints", "dcos-cli",
   ]
-  /// These commands write the cluster file. They ignore `$DCOSFORGE_CONFIG`, and for them `-c -`
+  /// The commands that write the cluster file. They ignore `$DCOSFORGE_CONFIG`, and for them `-c -`
   /// does not mean standard input.
   private static let writers = ["init", "import"]
 
-  /// Returns the `-c` and `--state-dir` options to add to each `dcosforge` command that a message
-  /// may suggest. `variable` is the value of `$DCOSFORGE_CONFIG`.
+  /// Returns the options to add to each suggested command. `variable` is `$DCOSFORGE_CONFIG`.
   func advised(variable: String?, cluster: (@Sendable () -> ClusterSpec?)? = nil) -> AdvisedOptions
   {
     var commands: [[String]: [[String]]] = [:]

@@ -3,7 +3,7 @@ import DCOSForgeCore
 import ForgeModel
 import ForgeNodeProtocol
 
-/// These options select nodes, and are shared by every command that works on a subset of the nodes.
+/// The options that select a subset of the nodes.
 struct NodeSelection: ParsableArguments {
   @Option(
     name: .customLong("node"),
@@ -20,8 +20,7 @@ struct NodeSelection: ParsableArguments {
   @Flag(help: "Select all nodes.")
   var all = false
 
-  /// Returns the cluster without the agents that are not selected. If the selection is empty,
-  /// returns the whole cluster.
+  /// Returns the cluster without its unselected agents. An empty selection keeps them all.
   func narrowed(_ session: Session) async throws(ForgeError) -> ClusterSpec {
     var spec = session.spec
     guard !isEmpty else { return spec }
@@ -32,9 +31,8 @@ struct NodeSelection: ParsableArguments {
 
   var isEmpty: Bool { names.isEmpty && roles.isEmpty && !all }
 
-  /// Returns the nodes that the options select or that `others` names, in the order of the cluster
-  /// file. Throws a `configuration` error if a name is not in the cluster file, or if no node is
-  /// selected.
+  /// Returns the selected and named nodes in the order of the cluster file, or throws if there are
+  /// none.
   func nodes(named others: [String] = [], of session: Session, erasing: Bool = false)
     async throws(ForgeError) -> [NodeSpec]
   {
@@ -50,8 +48,6 @@ struct NodeSelection: ParsableArguments {
     return chosen
   }
 
-  /// Returns the single selected node. Throws a `configuration` error unless exactly one node is
-  /// selected.
   func node(
     named other: String?, of session: Session, for command: String
   ) async throws(ForgeError) -> NodeSpec {
@@ -68,8 +64,7 @@ struct NodeSelection: ParsableArguments {
   }
 }
 
-/// These arguments limit a command to some of the agents. Without them, the command applies to the
-/// whole cluster.
+/// The arguments that limit a command to some of the agents instead of the whole cluster.
 struct AgentSelection: ParsableArguments {
   @Argument(
     help: ArgumentHelp("Nodes or node sets, as for --node.", valueName: "node"),

@@ -1,8 +1,7 @@
 import ArgumentParser
 import ForgeSupport
 
-/// Earlier releases accepted these options on commands where they have no effect. For
-/// compatibility, they are still parsed, but they are ignored and hidden from the help.
+/// Ignored options that are parsed only because earlier releases accepted them.
 enum Obsolete {
   struct Verbose: ParsableArguments {
     @Flag(name: .shortAndLong, help: .private) var verbose = false

@@ -19,9 +19,8 @@ struct FormatOption: ParsableArguments {
   var output = OutputFormat.text
 }
 
-/// Declares `--no-color` so that the parser accepts it and the help lists it. ``Console/standard``
-/// reads the flag directly from the process's arguments, because it must also apply to errors in
-/// the command line itself.
+/// The `--no-color` flag, for the parser and the help only. ``Console/standard`` reads it from the
+/// process's arguments, because it must also apply to errors in the command line itself.
 struct ColorOptions: ParsableArguments {
   @Flag(name: .customLong("no-color"), help: "Disable colored output.")
   var noColor = false

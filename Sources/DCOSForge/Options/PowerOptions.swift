@@ -6,7 +6,7 @@ import ForgePlanning
 import ForgeState
 import ForgeSupport
 
-/// Contains the options and the implementation that `stop`, `start` and `restart` share.
+/// The options and the implementation that `stop`, `start` and `restart` share.
 struct PowerOptions: ParsableArguments, ChangingCommand {
   @OptionGroup var session: SessionOptions
   @OptionGroup var lock: LockOptions

@@ -3,16 +3,13 @@ import ForgeEngine
 import ForgeModel
 import ForgePlanning
 
-/// These options limit a run to certain stages of `up` or to certain agents.
+/// The options that limit `up` to certain stages or agents.
 struct ExtentOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Stop after this stage.", valueName: "stage"))
   var until = Stage.health
 
   @OptionGroup var agents: AgentSelection
 
-  /// Returns the nodes that `up` covers and the stage after which it stops, according to the
-  /// command-line options. Throws a `configuration` error if a node name is not in the cluster
-  /// file.
   func extent(of session: Session) async throws(ForgeError) -> RunExtent {
     let selection = agents.selection
     guard !selection.isEmpty, !selection.all else { return .cluster(until: until) }
@@ -35,8 +32,7 @@ struct LockOptions: ParsableArguments {
   var timeout = TimeLimit(.zero)
 }
 
-/// These options control how much risk the operator accepts when DC/OS is upgraded or reconfigured
-/// on running nodes.
+/// The options that set the accepted risk of upgrading or reconfiguring running nodes.
 struct RiskOptions: ParsableArguments {
   @Flag(
     help: """
@@ -66,7 +62,7 @@ struct HealthOptions: ParsableArguments {
   var nodeTimeout: TimeLimit?
 }
 
-/// Provides the `--run` option, which selects a past run from the journal.
+/// The option that selects a past run from the journal.
 struct RunOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(

@@ -7,24 +7,23 @@ import ForgeReporting
 import ForgeSupport
 import Glibc
 
-/// Prints results to standard output, and all other messages to standard error. All output goes
-/// through this type. It neutralizes control sequences in untrusted text, so that a terminal
-/// interprets only those that dcosforge itself generates.
+/// The writer of all output: results to standard output, and other messages to standard error.
+///
+/// It neutralizes control sequences in untrusted text, so that a terminal interprets only
+/// dcosforge's own.
 struct Console {
   var usesColor: Bool
 
-  /// The standard console uses color if standard error is a terminal and color is not disabled.
   static var standard: Console {
     Console(usesColor: isatty(STDERR_FILENO) == 1 && allowsColor)
   }
 
-  /// Color is allowed unless `TERM` is `dumb`, `NO_COLOR` is set, or `--no-color` was given.
   static var allowsColor: Bool {
     !isDumb && variable("NO_COLOR")?.isEmpty != false
       && !CommandLine.arguments.contains("--no-color")
   }
 
-  /// A dumb terminal supports no escape sequences.
+  /// Whether the terminal supports no escape sequences.
   static var isDumb: Bool { variable("TERM") == "dumb" }
 
   private static func variable(_ name: String) -> String? {
@@ -33,8 +32,7 @@ struct Console {
 
   var isInteractive: Bool { isatty(STDIN_FILENO) == 1 }
 
-  /// Reads a line from standard input on a separate thread, so that other tasks keep running.
-  /// Returns nil at the end of the input, or immediately if the task is canceled.
+  /// Reads a line without blocking other tasks. Returns nil at the end of input or on cancellation.
   func readAnswer() async -> String? {
     let (answers, continuation) = AsyncStream<String>.makeStream()
     DispatchQueue.global().async {
@@ -48,8 +46,8 @@ struct Console {
 
   func printResult(_ text: TerminalText) { write(text.content, to: STDOUT_FILENO) }
 
-  /// Prints machine-readable output unchanged to standard output. On a terminal, control characters
-  /// are replaced with JSON-style escapes.
+  /// Prints machine-readable output unchanged, except that a terminal gets control characters
+  /// escaped.
   func printData(_ text: String) {
     ScriptOutput.noteData()
     write(isatty(STDOUT_FILENO) == 1 ? text.escaped : text, to: STDOUT_FILENO)
@@ -58,22 +56,19 @@ struct Console {
   /// Prints a command's only JSON document when the command ends, with any error that ends it.
   func printDocument(_ document: some Encodable & Sendable) { ScriptOutput.hold(document) }
 
-  /// Clears the screen. This does nothing if standard output is not a terminal.
   func clearScreen() {
     if isatty(STDOUT_FILENO) == 1, !Self.isDumb { put(.clearScreen, to: STDOUT_FILENO) }
   }
 
-  /// Undoes any terminal modes that a VM's serial console has set. This does nothing if standard
-  /// output is not a terminal.
+  /// Undoes any terminal modes that a VM's serial console has set.
   func resetTerminal() {
     if isatty(STDOUT_FILENO) == 1, !Self.isDumb { put(.softReset, to: STDOUT_FILENO) }
   }
 
-  /// Prints a message to standard error.
   func printNote(_ text: String) { printNote(TerminalText(text)) }
   func printNote(_ text: TerminalText) { write(text.content, to: STDERR_FILENO) }
 
-  /// Announces a slow operation, but only if standard error is a terminal.
+  /// Announces a slow operation, but only on a terminal.
   func printProgress(_ text: String) {
     if isatty(STDERR_FILENO) == 1 { printNote(text) }
   }
@@ -82,7 +77,6 @@ struct Console {
     printNote(FindingText(usesColor: usesColor).render(findings))
   }
 
-  /// Prints an error's summary, followed by what was observed and the advice.
   func printError(_ error: ForgeError) {
     ScriptOutput.note(error)
     let error = error.redacted
@@ -95,7 +89,7 @@ struct Console {
     printNote(TerminalText(lines.joined(separator: "\n  ")))
   }
 
-  /// Prints warnings about nodes. A warning that several nodes share is printed once.
+  /// Prints warnings about nodes, each only once if several nodes share it.
   func printWarnings(_ errors: [ForgeError], in spec: ClusterSpec) {
     for warning in SharedFailure.all(errors, in: spec) {
       let lines = ["warning: \(warning.headline)"] + warning.detailLines
@@ -103,7 +97,7 @@ struct Console {
     }
   }
 
-  /// Prints errors from nodes. An error that several nodes share is printed once.
+  /// Prints errors from nodes, each only once if several nodes share it.
   func printErrors(_ errors: [ForgeError], in spec: ClusterSpec) {
     errors.forEach(ScriptOutput.note)
     for failure in SharedFailure.all(errors.map(\.redacted), in: spec) {
@@ -117,10 +111,7 @@ struct Console {
     printNote(TerminalText(lines: [label + TerminalText(" " + head)] + details))
   }
 
-  /// Prints one line of a remote command's output to standard output or standard error, prefixed
-  /// with the node's name. The line is written in one piece, after waiting for a slow reader to
-  /// catch up. Its bytes are passed through unchanged, except on a terminal, where they are
-  /// sanitized.
+  /// Prints a line of a remote command's output in one piece. It is sanitized only on a terminal.
   func print(_ line: Execute.Line) async {
     await OutputQueue.standard.waitForCapacity()
     let descriptor = line.isError ? STDERR_FILENO : STDOUT_FILENO
@@ -131,14 +122,13 @@ struct Console {
       Array("\(line.node): ".utf8) + bytes + [0x0A], to: descriptor)
   }
 
-  /// Writes the output of a VM's serial console unchanged to standard output, after waiting for a
-  /// slow reader to catch up.
+  /// Writes the output of a VM's serial console unchanged, even to a terminal.
   func printRaw(_ bytes: [UInt8]) async {
     await OutputQueue.standard.waitForCapacity()
     OutputQueue.standard.write(bytes, to: STDOUT_FILENO)
   }
 
-  /// Writes part of a live display to standard error, without adding a newline.
+  /// Writes part of a live display, without adding a newline.
   func draw(_ text: TerminalText) { put(text, to: STDERR_FILENO) }
 
   private func put(_ text: TerminalText, to descriptor: Int32) {

@@ -4,20 +4,18 @@ import ForgePorts
 import ForgeReporting
 import ForgeSupport
 
-/// Shows the progress of a transfer. On a terminal, a single line is updated in place. Otherwise, a
-/// new line is printed periodically.
+/// A display of a transfer's progress: one line on a terminal, and periodic lines elsewhere.
 final class DownloadProgress: Sendable {
   private let shown = Locked<Moment?>(nil)
   private let clock: any ForgeClock
 
-  /// These are the minimum intervals between two progress updates, on a terminal and in other
-  /// output.
+  /// The minimum intervals between two updates.
   private static let intervals = (terminal: Duration.milliseconds(100), log: Duration.seconds(10))
 
   init(clock: any ForgeClock) { self.clock = clock }
 
-  /// Shows that `done` of `total` bytes have been transferred. `total` is 0 if the size is unknown.
-  /// Both are 0 for an activity that is not measured in bytes.
+  /// Shows that `done` of `total` bytes are transferred. `total` is 0 if the size is unknown, and
+  /// both are 0 for an activity that is not measured in bytes.
   @Sendable func show(_ what: String, _ done: Int64, _ total: Int64) {
     shown.withLock { shown in
       let columns = Int(ct_columns(2))
@@ -34,7 +32,6 @@ final class DownloadProgress: Sendable {
     }
   }
 
-  /// Erases the progress line from the terminal.
   func end() {
     shown.withLock { shown in
       if shown != nil, ct_columns(2) > 0 { Console.standard.draw(.clearLine) }

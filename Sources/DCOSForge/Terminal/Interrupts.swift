@@ -6,7 +6,7 @@ import ForgeModel
 import ForgeSupport
 import Glibc
 
-/// The error of a command that the operator cancels with Ctrl-C or a termination signal.
+/// The error of a command that Ctrl-C or a termination signal cancels.
 struct Interrupted: Error {}
 
 /// Runs `body`, and throws ``Interrupted`` if a signal cancels it or has arrived before. If `run`

@@ -2,8 +2,7 @@ import Dispatch
 import Glibc
 
 enum KeyboardInput {
-  /// Returns a stream of the bytes that arrive on standard input. A separate thread reads them
-  /// until the end of the input.
+  /// Returns the bytes that arrive on standard input, read on a separate thread.
   static func inputStream() -> AsyncStream<[UInt8]> {
     let (keys, continuation) = AsyncStream<[UInt8]>.makeStream()
     DispatchQueue.global().async {

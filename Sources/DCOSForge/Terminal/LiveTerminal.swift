@@ -6,13 +6,11 @@ import ForgePorts
 import ForgeReporting
 import ForgeSupport
 
-/// Shows the progress of a run. On a terminal, it redraws a table of the nodes' progress in place.
-/// Failures, and the observations that ended a wait, are printed above the table as permanent
-/// lines. Without a terminal, it prints events as plain lines.
+/// A display of a run's progress: a table that is redrawn in place, or else plain lines.
 final class LiveTerminal: Sendable {
   private struct State {
     var board: LiveBoard?
-    /// This filter selects the events to print. If it is nil, all events are printed.
+    /// The filter for events, or nil to print all of them.
     var filter: PlainFilter?
     var reminder = WaitReminder()
     var drawn = 0
@@ -25,13 +23,12 @@ final class LiveTerminal: Sendable {
   private let style: TextStyle
   private let clock: any ForgeClock
   private let expected: Duration?
-  /// This is true if the progress table is redrawn in place, and false if events are printed as
-  /// plain lines.
+  /// Whether the progress table is shown instead of plain lines.
   let isLive: Bool
   /// Whether nothing is printed but what the steps wait for, because the events go out as JSON.
   private let isQuiet: Bool
 
-  /// The progress table is redrawn at this interval, even if no event arrives.
+  /// The interval between redraws, even if no event arrives.
   static let interval = Duration.milliseconds(250)
 
   init(
@@ -47,8 +44,8 @@ final class LiveTerminal: Sendable {
     state = Locked(State(filter: isVerbose ? nil : PlainFilter(spec), latestAt: clock.now))
   }
 
-  /// Starts showing the progress table for a plan. `expected` is the plan's estimated duration, and
-  /// is used only if the operator did not specify a duration.
+  /// Starts showing the progress table. A duration that the operator specified overrides
+  /// `expected`.
   func begin(_ spec: ClusterSpec, _ plan: Plan, expected: Duration? = nil) {
     guard isLive else { return }
     let expected = self.expected ?? expected
@@ -79,9 +76,8 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Redraws the progress table, so that its elapsed times advance, or without a table says what
-  /// the slow steps wait for. Call this method once per ``interval``. It does nothing while the
-  /// previous frame is still waiting to be written.
+  /// Redraws the progress table, or without one says what the slow steps wait for. Call this method
+  /// once per ``interval``.
   func tick() {
     guard OutputQueue.standard.isEmpty else { return }
     state.withLock { state in
@@ -94,7 +90,7 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Returns true if the event is printed as a permanent line above the progress table.
+  /// Returns whether the event stays as a line above the progress table.
   private static func isPermanent(_ event: Event) -> Bool {
     switch event.kind {
     case .gateOpened, .interrupted, .stepRetrying: true
@@ -103,8 +99,7 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Erases the previous frame, prints `lines` permanently, and draws the new frame below them.
-  /// Everything is sent in a single write to avoid flicker.
+  /// Replaces the previous frame with `lines` and a new frame, in one write to avoid flicker.
   private func draw(_ state: inout State, below lines: [TerminalText]) {
     let erased = state.drawn > 0 ? TerminalText.clear(lines: state.drawn) : ""
     var picture: [TerminalText] = []

@@ -5,7 +5,7 @@ import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSupport
 
-/// Prints log entries from nodes as text or as JSON lines.
+/// A printer of the nodes' log entries, as text or as JSON lines.
 struct LogPrinter: Sendable {
   private let text: LogText
   private let isJSON: Bool
@@ -16,7 +16,6 @@ struct LogPrinter: Sendable {
     text = LogText(nodes: nodes.map(\.name), units: units, style: style)
   }
 
-  /// Prints the entries, after waiting for a slow reader of the output to catch up.
   func show(_ entries: [LogEntry]) async {
     guard !entries.isEmpty else { return }
     await OutputQueue.standard.waitForCapacity()

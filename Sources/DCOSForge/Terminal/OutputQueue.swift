@@ -2,21 +2,20 @@ import Dispatch
 import ForgeSupport
 import Glibc
 
-/// Writes the command's output in order on a dedicated thread. A reader that stalls therefore
-/// blocks no task, and cannot delay lease renewals, timeouts or signal handling.
+/// A queue that writes output in order on its own thread, so that a stalled reader cannot delay
+/// lease renewals, timeouts or signal handling.
 final class OutputQueue: Sendable {
-  /// This queue serves both standard output and standard error.
+  /// The queue for both standard output and standard error.
   static let standard = OutputQueue()
 
-  /// ``waitForCapacity()`` suspends its caller while more than this many bytes are queued.
+  /// The number of queued bytes above which ``waitForCapacity()`` suspends.
   static let backpressureThreshold = 1 << 20
-  /// If more than this many bytes are queued, further output is dropped.
+  /// The number of queued bytes above which further output is dropped.
   private static let limit = 64 << 20
 
   private struct State {
     var waiting = 0
-    /// Maps each file descriptor to the errno of its first failed write. Nothing more is written to
-    /// such a descriptor.
+    /// The errno of each descriptor's first failed write, after which its output is discarded.
     var faults: [Int32: Int32] = [:]
     var callers: [Int: CheckedContinuation<Void, Never>] = [:]
     var nextCaller = 0
@@ -25,7 +24,7 @@ final class OutputQueue: Sendable {
   private let state = Locked(State())
   private let thread = DispatchQueue(label: "dcosforge.output")
 
-  /// Queues the bytes to be written in one piece, and returns immediately.
+  /// Queues the bytes to be written in one piece.
   func write(_ bytes: [UInt8], to descriptor: Int32) {
     let isTaken = state.withLock { state in
       guard state.faults[descriptor] == nil else { return false }
@@ -43,8 +42,7 @@ final class OutputQueue: Sendable {
     }
   }
 
-  /// This is true if no output is queued. Progress displays skip a frame while it is false, because
-  /// nobody would see that frame.
+  /// Whether no output is queued. Until then, displays skip frames, which nobody would see.
   var isEmpty: Bool { state.withLock { $0.waiting == 0 } }
 
   /// Waits until the reader of the output has caught up, or until the task is canceled.
@@ -67,9 +65,8 @@ final class OutputQueue: Sendable {
     }
   }
 
-  /// Blocks until all queued output is written, or for at most `seconds`. Returns 0 on success,
-  /// `ETIMEDOUT` on a timeout, or the errno of a failed write to standard output. A signal that
-  /// arrives during the wait terminates the process.
+  /// Blocks until all output is written, and returns 0, `ETIMEDOUT` or the errno of a failed write
+  /// to standard output. A signal during the wait terminates the process.
   func finish(within seconds: Int? = nil) -> Int32 {
     let end = DispatchWorkItem {}
     thread.async(execute: end)
@@ -78,8 +75,6 @@ final class OutputQueue: Sendable {
     return state.withLock { $0.faults[STDOUT_FILENO] ?? 0 }
   }
 
-  /// Returns true if a write to the descriptor has failed. All further output to that descriptor is
-  /// discarded.
   func hasWriteError(_ descriptor: Int32) -> Bool {
     state.withLock { $0.faults[descriptor] != nil }
   }
@@ -97,8 +92,7 @@ final class OutputQueue: Sendable {
     for caller in callers { caller.resume() }
   }
 
-  /// Writes all of the bytes, even if the descriptor is nonblocking. Returns errno on failure, and
-  /// nil on success.
+  /// Writes all of the bytes, even to a nonblocking descriptor. Returns errno on failure.
   private static func put(_ bytes: [UInt8], to descriptor: Int32) -> Int32? {
     var rest = bytes[...]
     while !rest.isEmpty {

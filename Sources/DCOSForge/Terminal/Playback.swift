@@ -4,7 +4,6 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// This clock runs 60 times as fast as real time.
 private struct FastForwardClock: ForgeClock {
   private static let speed = 60
   private let clock = SystemClock()
@@ -18,7 +17,7 @@ private struct FastForwardClock: ForgeClock {
 }
 
 extension LiveTerminal {
-  /// Replays the events of a finished run on the progress table, at 60 times the original speed.
+  /// Replays the events of a finished run at 60 times the original speed.
   static func play(_ events: [Event], of spec: ClusterSpec, _ plan: Plan) async throws {
     let clock = FastForwardClock()
     let terminal = LiveTerminal(
@@ -32,7 +31,6 @@ extension LiveTerminal {
     }
   }
 
-  /// Redraws the progress table periodically until the task is canceled.
   func redrawUntilCancelled() async {
     let clock = SystemClock()
     while (try? await clock.sleep(for: Self.interval)) != nil { tick() }

@@ -4,8 +4,7 @@ import ForgePorts
 import ForgeReporting
 import ForgeSupport
 
-/// Shows the progress of `cp` on a single terminal line. It prints nothing if standard error is not
-/// a terminal.
+/// A line that shows the progress of `cp` if standard error is a terminal.
 final class ProgressLine: Sendable {
   private struct State {
     var copies: [NodeName: (done: Int64, total: Int64)] = [:]
@@ -15,12 +14,12 @@ final class ProgressLine: Sendable {
   private let state = Locked(State())
   private let clock: any ForgeClock
 
-  /// This is the minimum interval between two redraws.
+  /// The minimum interval between two redraws.
   private static let interval = Duration.milliseconds(100)
 
   init(clock: any ForgeClock) { self.clock = clock }
 
-  /// Records the number of bytes copied for one node, and redraws the total for all nodes.
+  /// Records the bytes copied for one node, and redraws the total for all nodes.
   func show(_ node: NodeName, _ done: Int64, of total: Int64) {
     let columns = Int(ct_columns(2))
     guard columns > 0, OutputQueue.standard.isEmpty else { return }

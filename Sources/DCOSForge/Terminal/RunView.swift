@@ -9,9 +9,7 @@ import ForgeReporting
 import ForgeState
 import ForgeSupport
 
-/// Connects a run to the terminal and the journal. Events are appended to the journal, and are
-/// shown on the terminal or printed as JSON lines. Ctrl-C is forwarded to the run, and the final
-/// summary goes to standard output.
+/// The connection of a run to the terminal and the journal.
 struct RunView {
   private let session: Session
   let isJSON: Bool
@@ -21,7 +19,6 @@ struct RunView {
   private let warned = Locked<Set<String>>([])
   let context: ForgeContext
 
-  /// Opens the journal, and creates a context whose events go to both the journal and the terminal.
   init(
     _ session: Session, identity: KeyPair? = nil, output: OutputFormat, isVerbose: Bool,
     expected: Duration? = nil, printsResult: Bool = true
@@ -43,7 +40,6 @@ struct RunView {
     self.terminal = terminal
   }
 
-  /// Runs the operation to completion and prints its summary.
   func run(_ operation: @escaping RunDelegate.Run) async throws -> RunReport {
     async let _ = terminal.redrawUntilCancelled()
     let report = try await withInterrupts(to: context) {
@@ -61,7 +57,7 @@ struct RunView {
     return report
   }
 
-  /// Prints those of the plan's warnings that this command has not printed yet.
+  /// Prints the plan's warnings that this command has not printed yet.
   func showWarnings(of plan: Plan) {
     let new = warned.withLock { warned in plan.warnings.filter { warned.insert($0).inserted } }
     Console.standard.printNote(new.map { "warning: \($0)" }.joined(separator: "\n"))

@@ -57,8 +57,6 @@ struct EndpointsCommand: AsyncParsableCommand {
     if answering == nil, !noCheck { throw ExitCode(ExitStatus.unreachable.rawValue) }
   }
 
-  /// Probes each endpoint over HTTP. If `host` is not nil, the requests are tunneled through that
-  /// hypervisor.
   private static func ask(
     _ endpoints: [Endpoint], behind host: HypervisorHost?
   ) async throws -> [HTTPResult] {
@@ -72,7 +70,6 @@ struct EndpointsCommand: AsyncParsableCommand {
     return try await WebCheck().ask(endpoints.map(\.url), through: sockets)
   }
 
-  /// Returns instructions for forwarding the dashboard to the workstation over SSH.
   private static func forward(_ dashboard: Endpoint) -> String {
     let forward = AdvisedCommand.local([
       "ssh", "-F", "nodes.ssh", "-N", "-L", "8000:localhost:80", "\(dashboard.node)",

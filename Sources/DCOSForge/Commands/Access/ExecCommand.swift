@@ -91,9 +91,7 @@ struct ExecCommand: AsyncParsableCommand {
     if worst != .success { throw ExitCode(worst.rawValue) }
   }
 
-  /// Returns the command line to run on each node, and the input to send to that command. The input
-  /// consists of the `--script` file followed by the local standard input. It is nil if neither
-  /// `--script` nor `--stdin` was given.
+  /// Returns the command line and its input: the `--script` file, then the local standard input.
   private func commandAndInput() throws(ForgeError) -> (line: String, input: Spool?) {
     guard script != nil || stdin else { return (try ShellCommand.commandLine(command), nil) }
     let input = try Spool()
@@ -109,7 +107,6 @@ struct ExecCommand: AsyncParsableCommand {
     return (line, input)
   }
 
-  /// Prints the exit status, signal or error of each node on which the command failed.
   private func report(
     _ nodes: [NodeSpec], _ results: [Result<CommandResult.Status, ForgeError>], in spec: ClusterSpec
   ) {

@@ -99,8 +99,7 @@ struct SSHCommand: AsyncParsableCommand {
       .configuration, "ssh not found in PATH", next: [.install(.ssh)])
   }
 
-  /// Makes the path absolute, because programs may read the ssh_config from another working
-  /// directory.
+  /// Makes the path absolute, because the ssh_config may be read from another directory.
   private static func absolute(_ path: String) -> String {
     path.hasPrefix("/") ? path : FileManager.default.currentDirectoryPath + "/" + path
   }

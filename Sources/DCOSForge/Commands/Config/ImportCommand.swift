@@ -160,8 +160,7 @@ struct ImportCommand: AsyncParsableCommand {
     return try await reader.run(from: recorded ?? given, listed: listed)
   }
 
-  /// Prints what has changed in the cluster since the previous import. Throws a `refused` error
-  /// unless `--force` was given.
+  /// Prints the changes since the previous import, and throws unless `--force` was given.
   private func show(_ update: Reimport) throws {
     let kept = update.kept.isEmpty ? [] : ["Your edits stay: \(update.kept.brief)."]
     let lines =
@@ -178,8 +177,7 @@ struct ImportCommand: AsyncParsableCommand {
     }
   }
 
-  /// Returns a warning for each `host_vars` or `group_vars` directory next to an inventory file.
-  /// Ansible reads variables from these directories, but `import` does not.
+  /// The warnings about `host_vars` and `group_vars`, which Ansible reads but `import` does not.
   private var variableWarnings: [String] {
     let directories = inventory.flatMap { file in
       ["host_vars", "group_vars"].map {

@@ -124,8 +124,8 @@ struct InitCommand: ParsableCommand {
     printNextSteps(after: written, for: wroteFile ? reading.cluster : nil)
   }
 
-  /// Returns the ID to write into the cluster file. A file that `--force` replaces still describes
-  /// the same cluster, so it keeps its ID.
+  /// The ID to write. A file that `--force` replaces describes the same cluster, so it keeps its
+  /// ID.
   var clusterID: String {
     (force && config != "-" ? existingCluster?.id : nil) ?? UUID().uuidString.lowercased()
   }
@@ -145,8 +145,7 @@ struct InitCommand: ParsableCommand {
     starter.authorize(String(decoding: data, as: UTF8.self))
   }
 
-  /// Prints the paths that were written and the next steps for the operator. `cluster` is nil if
-  /// the cluster file already existed and was not written.
+  /// Prints the written paths and the next steps. `cluster` is nil if the existing file was kept.
   func printNextSteps(after written: [String], for cluster: ClusterSpec?) {
     Console.standard.printNote(
       "wrote \(written.joined(separator: ", ")); next: \(AdvisedCommand.dcosforge("validate"))")
@@ -170,7 +169,7 @@ struct InitCommand: ParsableCommand {
     }
   }
 
-  /// Returns true if the local journal shows a cluster with this name that has not been destroyed.
+  /// Returns whether the local journal shows a cluster of this name that has not been destroyed.
   /// Only the journal is consulted, because `init` contacts no hypervisor.
   private static func isInUse(_ name: String) -> Bool {
     let environment = ProcessInfo.processInfo.environment
@@ -181,9 +180,8 @@ struct InitCommand: ParsableCommand {
     return last.command != "destroy" || last.status != .success
   }
 
-  /// Returns the `--image` value to write into the cluster file. A relative path is made absolute
-  /// if the cluster file is in another directory, because paths in that file are relative to the
-  /// file's own directory.
+  /// The `--image` value to write. A relative path is made absolute if the cluster file is in
+  /// another directory, because paths in that file are relative to it.
   var imageForFile: String? {
     guard let image = image?.asPath, !image.contains("://"), image.contains(where: "./".contains),
       !FilePath(config).removingLastComponent().isEmpty
@@ -191,8 +189,7 @@ struct InitCommand: ParsableCommand {
     return FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(image)).string
   }
 
-  /// Reads the cluster file that already exists at the output path. This is nil if the file is
-  /// missing or has errors.
+  /// The cluster in the file at the output path, or nil if that file is missing or has errors.
   private var existingCluster: ClusterSpec? {
     let environment = ProcessInfo.processInfo.environment
     // Only a regular file is read, because reading a FIFO or a device would block.
@@ -206,9 +203,8 @@ struct InitCommand: ParsableCommand {
 
   var genconf: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
 
-  /// Removes the genconf files that `init` in dcosforge 0.2.0 and earlier wrote for `old`, the
-  /// cluster whose file is being replaced. A file is kept if the operator has edited it, or if the
-  /// new cluster needs the same contents.
+  /// Removes the genconf files that `init` in dcosforge 0.2.0 and earlier wrote for `old`. A file
+  /// stays if it has been edited, or if `new` needs the same contents.
   private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {
     for (file, next) in zip(ShippedGenconf.files(for: old), ShippedGenconf.files(for: new))
     where file.bytes != next.bytes {
@@ -222,7 +218,6 @@ struct InitCommand: ParsableCommand {
     }
   }
 
-  /// Writes the missing files of the DC/OS configuration and returns their paths.
   private func createMissingGenconfFiles() throws -> [String] {
     let missing = GenconfDirectory(path: genconf.string).missing
     if !missing.isEmpty, unsafe mkdir(genconf.string, 0o777) != 0, errno != EEXIST {
@@ -234,8 +229,7 @@ struct InitCommand: ParsableCommand {
     }
   }
 
-  /// Creates the file exclusively, so that an existing or concurrently created file is never
-  /// overwritten. Returns false if the file already exists.
+  /// Creates the file, or returns false if it exists, even if it was created concurrently.
   private func createIfMissing(_ path: String, _ bytes: [UInt8], isExecutable: Bool = false) throws
     -> Bool
   {

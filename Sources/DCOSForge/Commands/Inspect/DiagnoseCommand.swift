@@ -46,8 +46,8 @@ struct DiagnoseCommand: AsyncParsableCommand {
         spec, keys: session.keys, context: context, redaction: session.redaction
       )
       .run(given: diagnosis.health)
-      // Diagnose again after the test tasks have passed, because a task that has started clears the
-      // warning that tasks fail to start.
+      // Diagnose again after the trial tasks have passed, because a task that has started clears
+      // the warning that tasks fail to start.
       if diagnosis.health.risks.contains(where: { $0.codes.contains(.tasksFailToStart) }),
         results?.allSatisfy({ $0.outcome == .passed }) == true
       {

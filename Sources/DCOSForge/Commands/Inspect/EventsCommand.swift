@@ -25,7 +25,7 @@ struct EventsCommand: AsyncParsableCommand {
   @Flag(name: .shortAndLong, help: "Follow new events until the run finishes.")
   var follow = false
 
-  /// With `--follow`, the journal is polled at this interval.
+  /// The interval at which `--follow` polls the journal.
   private static let interval = Duration.milliseconds(250)
 
   func run() async throws {
@@ -54,8 +54,7 @@ struct EventsCommand: AsyncParsableCommand {
     for gap in history.gaps { Console.standard.printNote(gap) }
   }
 
-  /// Prints new events until no run holds the cluster lock. Returns the last event printed, or nil
-  /// if there was none.
+  /// Prints new events until no run holds the cluster lock, and returns the last one.
   private func followJournal(
     _ reader: inout JournalReader, _ opened: Session, _ printer: inout Printer
   ) async throws -> Event? {
@@ -72,10 +71,9 @@ struct EventsCommand: AsyncParsableCommand {
   }
 }
 
-/// Prints journal events as text or as JSON lines.
 private struct Printer {
   let text: PlainText
-  /// This filter selects the events to print. If it is nil, all events are printed.
+  /// The filter for events, or nil to print all of them.
   var filter: PlainFilter?
   let output: OutputFormat
 

@@ -67,7 +67,7 @@ struct LogsCommand: AsyncParsableCommand {
     completion: .file())
   var bundle: String?
 
-  /// This limit on the lines per node applies unless `--lines`, `--since` or `--boot` is given.
+  /// The limit on lines per node, unless `--lines`, `--since` or `--boot` is given.
   static let defaultLineLimit = 200
 
   func validate() throws {

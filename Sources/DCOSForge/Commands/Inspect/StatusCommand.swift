@@ -26,7 +26,7 @@ struct StatusCommand: AsyncParsableCommand {
   enum Format: String, CaseIterable, ExpressibleByArgument {
     case text
     case json
-    /// This format is meant for the textfile collector of Prometheus's node exporter.
+    /// The format for the textfile collector of Prometheus's node exporter.
     case prometheus
   }
 
@@ -71,9 +71,8 @@ struct StatusCommand: AsyncParsableCommand {
     while try await report(on: session, every: watchInterval) { session = try session.current }
   }
 
-  /// Prints the cluster's health once, or repeatedly if `watchInterval` is not nil. Returns true if
-  /// another run has created new host keys during the watch. The caller must then reload the
-  /// session and continue to watch.
+  /// Prints the cluster's health, once or at an interval. Returns true if another run has created
+  /// new host keys meanwhile; the caller must then reload the session and continue to watch.
   private func report(on session: Session, every watchInterval: Duration?) async throws -> Bool {
     var needsKeys = false
     try await session.status(of: agents.selection, reading).watch { health in

@@ -115,7 +115,6 @@ struct AdoptCommand: AsyncParsableCommand {
 }
 
 extension AdoptImported {
-  /// Creates the command with the cluster's `genconf/` and the record of its last import.
   init(readingFilesOf spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
     let genconf = Result { () throws(ForgeError) in try GenconfDirectory.filled(for: spec) }
     self.init(spec, keys: keys, genconf: try? genconf.get(), context: context)

@@ -136,8 +136,7 @@ struct RehearseCommand: AsyncParsableCommand {
         + "run \(dcosforge: "validate")")
   }
 
-  /// Simulates the scenario, replays the run on the terminal's progress display for `--watch`, and
-  /// writes the HTML report for `--report`.
+  /// Simulates the scenario, replays it for `--watch`, and writes the page for `--report`.
   private func show(
     _ rehearsal: Rehearsal, _ scenario: Scenario, _ spec: ClusterSpec
   ) async throws -> SimulationRun {
@@ -155,7 +154,7 @@ struct RehearseCommand: AsyncParsableCommand {
     return simulationRun
   }
 
-  /// This prefix starts the printed command that reproduces a simulation.
+  /// The start of the printed command that reproduces a simulation.
   private var commandPrefix: String { AdvisedCommand.dcosforge("rehearse").description }
 
   private func simulateMany(_ spec: ClusterSpec, _ range: ClosedRange<UInt64>) async throws {

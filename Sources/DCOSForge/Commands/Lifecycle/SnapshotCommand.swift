@@ -25,9 +25,8 @@ struct SnapshotCommand: AsyncParsableCommand {
     ])
 }
 
-/// Validates a snapshot name from the command line, so that libvirt also accepts it. The name must
-/// begin with a letter, because QEMU interprets a number as a position in its own list of
-/// snapshots.
+/// A snapshot name that libvirt accepts. It must begin with a letter, because QEMU interprets a
+/// number as a position in its own list of snapshots.
 struct SnapshotName: ExpressibleByArgument, Sendable {
   let text: String
 
@@ -41,7 +40,7 @@ struct SnapshotName: ExpressibleByArgument, Sendable {
   }
 }
 
-/// These options are shared by the snapshot commands that stop the cluster and start it again.
+/// The options of the snapshot commands that stop the cluster and start it again.
 struct SnapshotOptions: ParsableArguments {
   @OptionGroup var lock: LockOptions
   @OptionGroup var dryRun: DryRun
@@ -52,8 +51,7 @@ struct SnapshotOptions: ParsableArguments {
       "Maximum time to wait for the cluster to become healthy.", valueName: "duration"))
   var timeout = TimeLimit(.seconds(1200))
 
-  /// Runs `body` under the cluster lock, waits until the cluster is healthy again, and prints the
-  /// result.
+  /// Runs `body` under the cluster lock, then waits until the cluster is healthy again.
   func run(
     in session: Session, as output: OutputFormat,
     _ body: @escaping @Sendable (Snapshots, TerminalDelegate) async throws -> Void

@@ -49,7 +49,7 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
       discussion: "Default: parallel.steps in the cluster file.", valueName: "number"))
   var parallel: Int?
 
-  /// This hidden option replaces the estimated duration that the progress display uses.
+  /// An override for the estimated duration that the progress display uses.
   @Option(help: .private)
   var expect: TimeLimit?
 

@@ -4,12 +4,10 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension Event {
-  /// Durations in a journal record must be less than this many milliseconds, which is about 34
-  /// years.
+  /// The bound on durations in a journal record, in milliseconds: about 34 years.
   private static let timeLimit: Int64 = 1 << 40
 
-  /// Parses a line of the journal. Returns nil if the line is not a record that this release of
-  /// dcosforge could have written.
+  /// Parses a line of the journal, or fails if this release could not have written it.
   init?(line: some Sequence<UInt8>) {
     guard let record = try? ForeignJSON.decode(EventRecord.self, from: Data(line)),
       let elapsed = Self.duration(record.elapsedMilliseconds),
@@ -42,7 +40,6 @@ extension Event.Kind {
     }
   }
 
-  /// Parses a record that describes an event of the step `id`.
   private init?(_ record: EventRecord, of id: StepID) {
     switch record.event {
     case "step-started":

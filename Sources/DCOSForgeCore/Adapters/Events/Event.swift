@@ -4,17 +4,15 @@ package import ForgePlanning
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Describes something that happened during a run. A single stream of events feeds the terminal's
-/// progress display, the plain text output, the JSON output and the journal.
+/// Something that happened during a run, as shown on the terminal and recorded in the journal.
 package struct Event: Hashable, Sendable {
-  /// This is the time from the start of the run to the event.
+  /// The time since the start of the run.
   package var elapsed: Duration
-  /// This is the time of the event, in milliseconds since 1970-01-01 00:00 UTC.
+  /// The time of the event, in Unix milliseconds.
   package var wallMilliseconds: Int64
   package var kind: Kind
-  /// For a finished step, this is the total of the polling pauses that directly preceded a
-  /// successful check. It is an upper bound on how long the step kept waiting after its conditions
-  /// were met.
+  /// For a finished step, the total of the polling pauses that directly preceded a successful
+  /// check. It is an upper bound on how long the step kept waiting after its conditions were met.
   package var idle = Duration.zero
 
   package init(elapsed: Duration, wallMilliseconds: Int64, kind: Kind) {
@@ -24,93 +22,80 @@ package struct Event: Hashable, Sendable {
   }
 
   package enum Kind: Hashable, Sendable {
-    /// A run started. `steps` is the number of planned steps.
+    /// The start of a run, with the number of planned steps.
     case runStarted(command: String, cluster: String, steps: Int)
-    /// A step started an attempt. `limit` is the step's timeout. On the first attempt, `after`
-    /// lists the steps that it waited for.
+    /// The start of an attempt, with its timeout and, for the first, the steps that it waited for.
     case stepStarted(StepID, limit: Duration, attempt: Int, after: [StepID] = [])
-    /// A step reports what it is doing or waiting for. `detail` is its latest observation, and
-    /// `code` identifies the problem that the observation shows, if any.
+    /// A step's latest observation, with the code of any problem that it shows.
     case stepProgress(StepID, detail: String, code: FaultCode? = nil)
-    /// A step failed and will be retried after `delay`.
     case stepRetrying(StepID, ForgeError, delay: Duration)
     case stepFinished(StepID, StepOutcome)
-    /// The condition that a waiting step (a gate) polls for was met. `evidence` lists the
-    /// observations that show this.
+    /// The end of a step's wait for a condition, with the observations that show it was met.
     case gateOpened(StepID, evidence: [String])
-    /// The operator interrupted the run. `again` is true for a second interrupt, which cancels the
-    /// running steps.
+    /// An interrupt. `again` marks the second one, which cancels the running steps.
     case interrupted(again: Bool)
-    /// The run finished, and the command will exit with this status.
     case runFinished(ExitStatus, elapsed: Duration)
   }
 }
 
-/// Encodes an event as a flat JSON object. Each record is one line of the journal or of `--output
-/// json`.
+/// An event as a flat JSON object: one line of the journal or of `--output json`.
 package struct EventRecord: Codable, Hashable, Sendable {
-  /// This is the version of the JSON format of the journal's records.
+  /// The version of the JSON format.
   package var schema = 1
-  /// The time is in ISO 8601 format, in UTC, with milliseconds.
+  /// The time in ISO 8601 format, in UTC, with milliseconds.
   package var time: String
-  /// This is the time from the start of the run to the event.
+  /// The time since the start of the run.
   package var elapsedMilliseconds: Int64
-  /// The event type is one of `run-started`, `step-started`, `step-progress`, `step-retrying`,
-  /// `step-finished`, `gate-opened`, `interrupted` and `run-finished`, or outside the journal
-  /// `command-failed`.
+  /// The type: `run-started`, `step-started`, `step-progress`, `step-retrying`, `step-finished`,
+  /// `gate-opened`, `interrupted`, `run-finished`, or outside the journal `command-failed`.
   package var event: String
   package var command: String?
   package var cluster: String?
-  /// A `run-started` record contains the number of planned steps.
+  /// The number of planned steps.
   package var steps: Int?
-  /// This is the raw value of the step's `StepKind`.
+  /// The raw value of the step's `StepKind`.
   package var step: String?
-  /// This is the name of the step's node, or nil for a step that applies to the whole cluster.
+  /// The step's node, or nil for a step that applies to the whole cluster.
   package var node: String?
-  /// This is the name of the step's hypervisor, and is set only if the cluster has several
-  /// hypervisors.
+  /// The step's hypervisor, if the cluster has several.
   package var hypervisor: String?
-  /// This is the number of the step's attempt, starting at 1.
+  /// The number of the attempt, starting at 1.
   package var attempt: Int?
-  /// This is the step's timeout.
+  /// The step's timeout.
   package var limitMilliseconds: Int64?
-  /// Lists the steps that this step waited for before it started.
+  /// The steps that this step waited for.
   package var after: [String]?
-  /// This is how the step ended: `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
+  /// The step's result: `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
   package var outcome: String?
-  /// Describes what the step did, observed or is waiting for.
+  /// A description of what the step did, observed or is waiting for.
   package var detail: String?
-  /// For a skipped step, this names the step that caused the skip.
+  /// The step that caused this step to be skipped.
   package var because: String?
-  /// For `gate-opened`, this lists the observations that satisfied the condition that the step
-  /// waited for.
+  /// The observations that satisfied the condition that the step waited for.
   package var evidence: [String]?
   package var error: Failure?
-  /// For `step-retrying`, this is the delay before the next attempt.
+  /// The delay before the next attempt.
   package var delayMilliseconds: Int64?
-  /// This is an upper bound on how long the step kept waiting after its condition was met.
+  /// An upper bound on how long the step kept waiting after its condition was met.
   package var idleMilliseconds: Int64?
-  /// For `run-finished`, this is the exit code of the run.
   package var exit: Int32?
 
-  /// Encodes a ``ForgeError`` in a journal record.
+  /// A ``ForgeError`` in a journal record.
   package struct Failure: Codable, Hashable, Sendable {
     package var category: String
-    /// This says whether a retry can succeed: `retry`, `replan`, `afterFix` or `final`.
+    /// Whether a retry can succeed: `retry`, `replan`, `afterFix` or `final`.
     package var disposition: String
     package var summary: String
-    /// Names the node, file or other object that the failed operation acted on.
+    /// The node, file or other object that the failed operation acted on.
     package var subject: String
-    /// Describes the last observation before the failure.
+    /// The last observation before the failure.
     package var observed: String
     package var advice: String
-    /// This is the raw value of the error's ``FaultCode``, or nil if the error has none.
+    /// The raw value of the error's ``FaultCode``.
     package var code: String?
-    /// This is the ID of the entry in the catalog of known faults that matches the error, or nil if
-    /// none does. It can be passed to `dcosforge explain`.
+    /// The ID of the matching known fault, for `dcosforge explain`.
     package var knownFault: String?
-    /// Lists the actions that the operator can take to resolve the error. This is nil in journals
-    /// that earlier releases wrote.
+    /// The remedies, or nil in journals that earlier releases wrote.
     package var nextRemedies: [RemedyRecord]?
 
     enum CodingKeys: String, CodingKey {
@@ -223,7 +208,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
     }
   }
 
-  /// Returns the record as a single line of JSON, without a trailing newline.
+  /// The record as one line of JSON, without a trailing newline.
   package var json: String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

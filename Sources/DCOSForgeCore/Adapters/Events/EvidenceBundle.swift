@@ -2,41 +2,36 @@ import ForgeModel
 package import ForgeRedaction
 import ForgeSupport
 
-/// Collects the text files that may help to explain a failure. Secrets are redacted from each file
-/// as it is added.
+/// The text files that may help to explain a failure, with their secrets redacted.
 package struct EvidenceBundle: Sendable {
   package struct File: Hashable, Sendable {
-    /// The path is relative to the archive's top-level directory.
+    /// The path relative to the archive's top-level directory.
     package var path: String
-    /// Secrets have already been redacted from this text.
     package var text: String
   }
 
-  /// Records something that could not be collected, or was collected only in part.
+  /// Something that could not be collected, or only in part.
   package struct Gap: Hashable, Sendable {
-    /// This is the path that the missing file or directory would have had in the archive.
+    /// The path that the missing item would have had in the archive.
     package var path: String
     package var reason: String
   }
 
-  /// This is the name of the archive's top-level directory.
+  /// The name of the archive's top-level directory.
   package let name: String
-  /// Lists the collected files, which do not include the generated MANIFEST.txt.
+  /// The collected files, without the generated MANIFEST.txt.
   package private(set) var files: [File] = []
   package private(set) var gaps: [Gap] = []
   private var paths: Set<String> = []
-  /// All files together may have at most this many bytes, because they stay in memory until the
-  /// archive is written.
+  /// The limit on all files together, which stay in memory until the archive is written.
   static let byteLimit = 256 << 20
   private var bytes = 0
-  /// Maps each path that was requested more than once to the last number used to make it unique.
+  /// The last number used to make each repeated path unique.
   private var uses: [String: Int] = [:]
   private let head: [String]
   private let redaction: Redaction
 
-  /// Creates an empty bundle for a cluster. `milliseconds` is the time of collection, since
-  /// 1970-01-01 00:00 UTC. `occasion` is the reason for the collection, and appears in the
-  /// manifest.
+  /// Creates an empty bundle at a time in Unix milliseconds. `occasion` appears in the manifest.
   package init(
     of cluster: String, at milliseconds: Int64, occasion: String, redaction: Redaction
   ) {
@@ -48,16 +43,14 @@ package struct EvidenceBundle: Sendable {
     self.redaction = redaction
   }
 
-  /// Formats a time for use in file names, such as `20240501T123000Z`. Sorting these strings puts
-  /// them in chronological order.
+  /// Formats a time for file names that sort chronologically, such as `20240501T123000Z`.
   package static func stamp(_ milliseconds: Int64) -> String {
     let text = EventRecord.iso(milliseconds).prefix { $0 != "." }
     return text.filter { $0 != "-" && $0 != ":" } + "Z"
   }
 
-  /// Adds a file, with its secrets redacted. If the path is already in use, a number is inserted
-  /// before the extension. A file that would exceed ``byteLimit`` is omitted, and the manifest says
-  /// so.
+  /// Adds a redacted file, numbered if its path is taken. Beyond ``byteLimit``, records a gap
+  /// instead.
   package mutating func add(_ path: String, _ text: String) {
     guard bytes + text.utf8.count <= Self.byteLimit else {
       return recordGap(path, "omitted: the archive is limited to \(Self.byteLimit >> 20) MiB")
@@ -73,20 +66,17 @@ package struct EvidenceBundle: Sendable {
     files.append(File(path: free, text: redaction.text(text)))
   }
 
-  /// Records in the manifest that `path` could not be collected.
   package mutating func recordGap(_ path: String, _ reason: String) {
     let line = reason.split(whereSeparator: \.isNewline).joined(separator: "; ")
     gaps.append(Gap(path: path, reason: redaction.text(line)))
   }
 
-  /// Returns a single line with the number of collected files and missing items.
   package var summary: String {
     let places = gaps.isEmpty ? "" : ", \(gaps.count.of("item")) missing or incomplete"
     return files.count.of("file") + places + (gaps.isEmpty ? "" : "; see MANIFEST.txt")
   }
 
-  /// Returns the text of MANIFEST.txt, which lists all files, and then each missing item with the
-  /// reason.
+  /// The text of MANIFEST.txt.
   package var manifest: String {
     var table = Table(header: ["BYTES", "FILE"])
     for file in files.sorted(by: { $0.path < $1.path }) {

@@ -4,17 +4,17 @@ import ForgeSupport
 internal import Glibc
 internal import SystemPackage
 
-/// Appends the events of runs to a file, with one ``EventRecord`` per line. Each record other than
-/// progress is synced to disk before the run continues. The journal only explains past runs. The
-/// cluster's actual state is always read from the hypervisors and the nodes.
+/// A file of the events of runs, with one ``EventRecord`` per line.
+///
+/// It only explains past runs. The cluster's state is always read from the hypervisors and the
+/// nodes.
 package final class Journal: Sendable {
   private let file: FileDescriptor
   private let path: String
   private let failure = Locked<ForgeError?>(nil)
 
-  /// Opens the journal for appending, and creates it with mode 0600 if it does not exist. If a
-  /// crash left a partially written last line, that line is terminated first, so that the next
-  /// record starts on its own line.
+  /// Opens the journal, or creates it with mode 0600. A last line that a crash left incomplete is
+  /// terminated, so that the next record starts on its own line.
   package convenience init(path: String) throws(ForgeError) {
     guard let (file, size) = try PrivateFile.open(path, for: .appending) else {
       throw ForgeError(
@@ -75,8 +75,7 @@ package final class Journal: Sendable {
       next: [.freeLocalSpace])
   }
 
-  /// This is the first error in writing the journal, or nil. After an error, the run continues
-  /// without a journal.
+  /// The first write error, after which the run continues without a journal.
   package var fault: ForgeError? { failure.withLock(\.self) }
 }
 

@@ -2,25 +2,22 @@ import ForgeKeys
 package import ForgeModel
 internal import SystemPackage
 
-/// Reads a journal incrementally, so that it can follow a run that is still writing.
+/// An incremental reader of a journal, which can follow a run that is still writing.
 package struct JournalReader: Sendable {
-  /// At most this many bytes are read at once. If the journal is longer, only its end is read.
+  /// The most bytes to read at once. Of a longer journal, only the end is read.
   package static let limit = 32 << 20
 
   private let path: String
   private var offset: Int64?
-  /// Counts the lines that could not be parsed, because they were partially written or have an
-  /// unknown format.
+  /// The number of lines that were partially written or have an unknown format.
   package private(set) var unreadable = 0
-  /// This is true if the start of the journal was skipped, because the file is larger than
-  /// ``limit``.
+  /// Whether the start of the journal was skipped because of ``limit``.
   package private(set) var isTruncated = false
 
-  /// Creates a reader for the journal at `path`, which does not need to exist.
+  /// Creates a reader for a journal that need not exist.
   package init(path: String) { self.path = path }
 
-  /// Returns the events in the complete lines that were written since the last call. Throws a
-  /// `configuration` error if the file cannot be read.
+  /// Returns the events in the complete lines that were written since the last call.
   package mutating func next() throws(ForgeError) -> [Event] {
     guard let (file, size) = try PrivateFile.open(path, for: .reading) else { return [] }
     defer { try? file.close() }
@@ -46,19 +43,18 @@ package struct JournalReader: Sendable {
   }
 }
 
-/// Contains the events of one run, as read from the journal.
+/// A run as read from the journal.
 package struct PastRun: Sendable {
-  /// Runs are numbered from 1, in the order of the journal.
+  /// The position in the journal, starting at 1.
   package let number: Int
-  /// Lists the run's events, of which the first is always `runStarted`.
+  /// The events, of which the first is always `runStarted`.
   package private(set) var events: [Event]
-  /// This is the name of the command that started the run, such as `up`.
   package let command: String
   package let cluster: String
-  /// This is the number of planned steps.
+  /// The number of planned steps.
   package let planned: Int
 
-  /// Splits events into runs. Any events before the first `runStarted` event are dropped.
+  /// Splits events into runs, dropping any before the first `runStarted`.
   package static func runs(in events: [Event]) -> [PastRun] {
     var runs: [PastRun] = []
     for event in events {
@@ -74,13 +70,12 @@ package struct PastRun: Sendable {
     return runs
   }
 
-  /// The start time is in milliseconds since 1970-01-01 00:00 UTC.
+  /// The start time, in Unix milliseconds.
   package var began: Int64 { events.first?.wallMilliseconds ?? 0 }
 
-  /// Returns the time from the start of the run to its last recorded event.
   package var elapsed: Duration { events.last?.elapsed ?? .zero }
 
-  /// This is the run's exit status, or nil if the run was killed or is still in progress.
+  /// The exit status, or nil if the run was killed or is still in progress.
   package var status: ExitStatus? {
     if case .runFinished(let status, _)? = events.last?.kind { status } else { nil }
   }

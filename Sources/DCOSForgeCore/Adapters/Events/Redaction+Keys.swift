@@ -4,9 +4,8 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension Redaction {
-  /// Creates a redaction that also removes the given private keys, which are the contents of
-  /// OpenSSH key files. It matches each line of a key file, the raw key in hexadecimal, and the raw
-  /// key in base64 at any alignment within a larger text.
+  /// Creates a redaction that also removes the contents of OpenSSH private key files: each line,
+  /// and the raw key in hexadecimal or in base64 at any alignment.
   package init(privateKeys: [String]) {
     self.init(
       known: privateKeys.flatMap { file in

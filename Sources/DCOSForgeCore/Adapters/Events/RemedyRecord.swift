@@ -2,23 +2,21 @@ import ForgeHealth
 package import ForgeModel
 import ForgePlanning
 
-/// Encodes a ``Remedy`` as JSON. Fields that do not apply to the remedy are omitted.
+/// A ``Remedy`` as JSON, without the fields that do not apply to it.
 package struct RemedyRecord: Codable, Hashable, Sendable {
-  /// This is the kind of remedy that is suggested to the operator: `run`, `retry`, `revert`,
-  /// `edit`, `external` or `fix`.
+  /// The kind of remedy: `run`, `retry`, `revert`, `edit`, `external` or `fix`.
   package var action: String
-  /// This ID identifies an action outside dcosforge or an entry in the catalog of known faults, and
-  /// can be passed to `dcosforge explain`.
+  /// The ID of an external action or a known fault, for `dcosforge explain`.
   package var id: String?
-  /// This is a shell command line that carries out the remedy.
+  /// A shell command line that carries out the remedy.
   package var command: String?
   /// The same command as data, without the options that select the cluster.
   package var invocation: AdvisedCommand?
-  /// For a `retry` remedy, these options must be added to the command line.
+  /// The options that a `retry` remedy adds to the command line.
   package var options: String?
   package var purpose: String?
   package var erases: String?
-  /// Describes the whole remedy in human-readable form.
+  /// The whole remedy in human-readable form.
   package var text: String
 
   package init(_ remedy: Remedy) {
@@ -66,7 +64,7 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
     return (error.next + known).possible.map(RemedyRecord.init)
   }
 
-  /// Decodes the remedy. Returns nil for an unknown action, which a later release may have written.
+  /// The decoded remedy, or nil for an unknown action, which a later release may have written.
   var remedy: Remedy? {
     let command = invocation ?? command.map(AdvisedCommand.recorded)
     let purpose = purpose ?? ""

@@ -2,12 +2,13 @@ package import ForgeModel
 package import ForgeSupport
 import FoundationEssentials
 
-/// Represents an Ed25519 SSH key pair, which is either the cluster's user key or a node's host key.
-/// The pair is stored in the `openssh-key-v1` format without a passphrase (see OpenSSH's
-/// `PROTOCOL.key`), which sshd, ssh and cloud-init all accept.
+/// An Ed25519 SSH key pair: the cluster's user key or a node's host key.
+///
+/// It is stored as `openssh-key-v1` without a passphrase (see OpenSSH's `PROTOCOL.key`), which
+/// sshd, ssh and cloud-init all accept.
 package struct KeyPair: Sendable {
   package let privateKey: SigningKey
-  /// The comment follows the public key in an `authorized_keys` line.
+  /// The text that follows the public key in an `authorized_keys` line.
   package let comment: String
 
   private init(privateKey: SigningKey, comment: String) {
@@ -23,23 +24,22 @@ package struct KeyPair: Sendable {
     return KeyPair(privateKey: key, comment: comment)
   }
 
-  /// Derives the key pair from a seed. Returns nil unless the seed is exactly 32 bytes long.
+  /// Derives the key pair from a seed of exactly 32 bytes.
   package init?(seed: [UInt8], comment: String) {
     guard let key = SigningKey(seed: seed) else { return nil }
     self.init(privateKey: key, comment: comment)
   }
 
-  /// The public key is 32 bytes long.
+  /// The 32 bytes of the public key.
   package var publicKey: [UInt8] { privateKey.publicKey }
 
-  /// Returns the public key as a line of an `authorized_keys` or `.pub` file, without a trailing
-  /// newline.
+  /// The line for an `authorized_keys` or `.pub` file, without a trailing newline.
   package var publicLine: String {
     let line = HostKey.line(of: publicKey)
     return comment.isEmpty ? line : "\(line) \(comment)"
   }
 
-  /// Returns the fingerprint in the format that OpenSSH prints.
+  /// The fingerprint in the format that OpenSSH prints.
   package var fingerprint: String { HostKey.fingerprint(of: publicKey) }
 
   // MARK: The private key file
@@ -48,9 +48,8 @@ package struct KeyPair: Sendable {
   private static let tail = "-----END OPENSSH PRIVATE KEY-----"
   private static let magic = Array("openssh-key-v1\0".utf8)
 
-  /// Returns the contents of the OpenSSH private key file, including the trailing newline. The
-  /// output is deterministic, so that building a seed image twice gives the same image. To achieve
-  /// this, the check number is taken from the public key, whereas OpenSSH chooses it at random.
+  /// The contents of the OpenSSH private key file, with a trailing newline. The check number, which
+  /// OpenSSH chooses at random, comes from the public key, so that seed images are reproducible.
   package var privateKeyFile: String {
     let publicKey = publicKey
     var inner: [UInt8] = []
@@ -74,8 +73,7 @@ package struct KeyPair: Sendable {
     return ([Self.head] + lines + [Self.tail]).joined(separator: "\n") + "\n"
   }
 
-  /// Parses the contents of a private key file. Throws a `configuration` error unless the text is
-  /// an unencrypted Ed25519 key in OpenSSH format. `name` identifies the file in that error.
+  /// Parses an unencrypted Ed25519 key in OpenSSH format. `name` identifies the file in errors.
   package init(privateKeyFile text: String, name: String = "") throws(ForgeError) {
     func refuse(_ observed: String, _ remedy: Remedy) -> ForgeError {
       ForgeError(

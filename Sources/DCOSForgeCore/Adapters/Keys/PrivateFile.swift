@@ -4,11 +4,10 @@ internal import FoundationEssentials
 import Glibc
 package import SystemPackage
 
-/// Reads and atomically writes files that only their owner may read, such as private keys.
+/// A file that only its owner may read, such as a private key.
 package enum PrivateFile {
-  /// Writes a file atomically with mode 0600. The contents go to a temporary file, which is synced
-  /// and renamed, and then the directory is synced. If `replacing` is false, an existing file is
-  /// left unchanged. Throws a `configuration` error with the path and the system's error message.
+  /// Writes a file atomically with mode 0600, and syncs it and its directory. If `replacing` is
+  /// false, an existing file is left unchanged.
   package static func write(
     _ content: some Sequence<UInt8>, to path: String, replacing: Bool = true
   ) throws(ForgeError) {
@@ -36,15 +35,15 @@ package enum PrivateFile {
       next: [.freeLocalSpace])
   }
 
-  /// ``read(_:followsLinks:)`` rejects a file that is larger than this many bytes.
+  /// The most bytes that ``read(_:followsLinks:)`` accepts.
   static let sizeLimit = 1 << 20
 
   package enum Access {
-    /// Opens the file for reading. The file must not be accessible to other users.
+    /// Read access to a file that must not be accessible to other users.
     case reading
-    /// Opens the file for appending, and creates it with mode 0600 if it does not exist.
+    /// Append access, which creates a missing file with mode 0600.
     case appending
-    /// Opens the file for reading and writing, and creates it with mode 0600 if it does not exist.
+    /// Read and write access, which creates a missing file with mode 0600.
     case updating
 
     fileprivate var flags: Int32 {
@@ -58,10 +57,9 @@ package enum PrivateFile {
     fileprivate var forbidden: UInt32 { if case .reading = self { 0o077 } else { 0o022 } }
   }
 
-  /// Opens a regular file that is owned by the current user or by root, as OpenSSH requires.
-  /// Returns nil if the file does not exist. This never blocks. Pass `followsLinks` only for a path
-  /// that the operator specified. Throws a `configuration` error if the file's type, owner or
-  /// permissions are wrong.
+  /// Opens a regular file of the current user or root, as OpenSSH requires, or returns nil if it
+  /// does not exist. This never blocks. Pass `followsLinks` only for a path that the operator
+  /// specified.
   package static func open(
     _ path: String, for access: Access, followsLinks: Bool = false
   ) throws(ForgeError) -> (file: FileDescriptor, size: Int64)? {
@@ -78,8 +76,8 @@ package enum PrivateFile {
     return (FileDescriptor(rawValue: descriptor), size)
   }
 
-  /// Creates a directory with mode 0700, and any missing parents. Throws a `configuration` error if
-  /// the directory cannot be created, or if other users could tamper with it.
+  /// Creates a directory with mode 0700 and its parents. Throws if other users could tamper with
+  /// it.
   package static func makeDirectory(_ path: String) throws(ForgeError) {
     let code = unsafe ckeys_make_folder(path)
     guard code == 0 else {
@@ -88,16 +86,14 @@ package enum PrivateFile {
     try checkDirectory(path)
   }
 
-  /// Throws a `configuration` error if other users could add files to the directory, or replace it
-  /// with another. A directory that does not exist passes the check.
+  /// Throws if other users could add files to the directory or replace it. A missing one passes.
   package static func checkDirectory(_ path: String) throws(ForgeError) {
     var room = [CChar](repeating: 0, count: Int(PATH_MAX))
     let code = unsafe ckeys_check_folder(path, &room)
     try refuse(code, at: room, checking: path)
   }
 
-  /// Checks that a private directory can safely be created inside the existing directory `path`.
-  /// Throws the error that ``checkDirectory(_:)`` would throw for that new directory.
+  /// Throws what ``checkDirectory(_:)`` would for a new directory inside the existing `path`.
   package static func checkParent(_ path: String) throws(ForgeError) {
     var room = [CChar](repeating: 0, count: Int(PATH_MAX))
     let code = unsafe ckeys_check_parent(path, &room)
@@ -151,8 +147,7 @@ package enum PrivateFile {
       ?? attributes?[.ownerAccountID].map { "UID \($0)" } ?? "unknown"
   }
 
-  /// Reads a whole file, or returns nil if it does not exist. Throws a `configuration` error if the
-  /// file cannot be read, or if its group or other users may read it.
+  /// Reads a whole file, or returns nil if it does not exist. Throws if others may read it.
   package static func read(
     _ path: String, followsLinks: Bool = false
   ) throws(ForgeError) -> [UInt8]? {
@@ -167,7 +162,7 @@ package enum PrivateFile {
     return try bytes(of: file, path, limit: sizeLimit)
   }
 
-  /// Reads at most `limit` bytes from the end of a file. Returns nil if the file does not exist.
+  /// Reads the last `limit` bytes of a file, or returns nil if it does not exist.
   package static func readEnd(of path: String, limit: Int) throws(ForgeError) -> [UInt8]? {
     guard let (file, size) = try open(path, for: .reading) else { return nil }
     defer { try? file.close() }
@@ -188,8 +183,7 @@ package enum PrivateFile {
 }
 
 extension FileDescriptor {
-  /// Reads until the end of the file, or until at least `limit` bytes have been read. The result
-  /// may exceed `limit` by less than 64 KiB.
+  /// Reads to the end of the file or to `limit` bytes, which it may exceed by less than 64 KiB.
   package func bytes(limit: Int) throws -> [UInt8] {
     var bytes: [UInt8] = []
     while bytes.count < limit {
@@ -204,9 +198,7 @@ extension FileDescriptor {
 }
 
 extension KeyPair {
-  /// Reads a private key that the operator has specified for logging in to nodes. Throws a
-  /// `configuration` error if the file does not exist, or is not an unencrypted Ed25519 key in
-  /// OpenSSH format.
+  /// Reads a private key that the operator has specified for logging in to nodes.
   package static func identity(at path: String) throws(ForgeError) -> KeyPair {
     guard let bytes = try PrivateFile.read(path, followsLinks: true) else {
       throw ForgeError(.configuration, "private key not found", on: path)
@@ -221,9 +213,8 @@ extension KeyPair {
     }
   }
 
-  /// Reads the key pair at `path`, or generates and saves a new one if the file does not exist. An
-  /// existing file is never replaced, even if another process creates it concurrently. Throws a
-  /// `configuration` error if the file cannot be read or written.
+  /// Reads the key pair at `path`, or generates and saves one. An existing file is never replaced,
+  /// even if another process creates it concurrently.
   package static func stored(at path: String, comment: String) throws(ForgeError) -> KeyPair {
     if let kept = try kept(at: path) { return kept }
     let made = try KeyPair.generate(comment: comment)

@@ -1,5 +1,4 @@
-/// Reads the SSH binary data types of RFC 4251 section 5. Each method returns nil instead of
-/// reading past the end.
+/// A reader of the SSH data types of RFC 4251 section 5, which returns nil past the end.
 package struct WireReader {
   private let bytes: ArraySlice<UInt8>
   private var position: Int
@@ -13,7 +12,6 @@ package struct WireReader {
 
   var remaining: Int { bytes.endIndex - position }
 
-  /// Consumes the next `count` bytes, or returns nil if fewer remain.
   package mutating func take(_ count: Int) -> ArraySlice<UInt8>? {
     guard count >= 0, count <= remaining else { return nil }
     defer { position += count }

@@ -2,13 +2,13 @@ import CLibvirt
 import ForgeLibvirtXML
 import ForgeModel
 
-/// Owns an open connection to libvirt (`virConnectPtr`).
+/// An open connection to libvirt (`virConnectPtr`).
 @safe
 struct ConnectHandle: ~Copyable {
   private let pointer: OpaquePointer
 
-  /// Opens a connection, with a timeout of `limit` seconds. Keepalive is enabled, so the connection
-  /// closes after 9 unanswered probes, sent 5 seconds apart.
+  /// Opens a connection within `limit` seconds. It closes after 9 unanswered keepalive probes, sent
+  /// 5 seconds apart.
   init(uri: String, limit: Int32 = 45) throws(LibvirtError) {
     XMLTree.prepare()
     try unsafe checked { unsafe clv_prepare($0) }
@@ -26,7 +26,7 @@ struct ConnectHandle: ~Copyable {
     try unsafe text { unsafe clv_hostname(pointer, $0, $1) }
   }
 
-  /// Returns the hypervisor's driver and libvirt versions, such as `QEMU 7.2.22, libvirt 9.0.0`.
+  /// Returns the driver and libvirt versions, such as `QEMU 7.2.22, libvirt 9.0.0`.
   func version() throws(LibvirtError) -> String {
     var type: UnsafePointer<CChar>?
     var hypervisor: UInt = 0
@@ -36,7 +36,6 @@ struct ConnectHandle: ~Copyable {
     return "\(name) \(Self.dotted(hypervisor)), libvirt \(Self.dotted(library))"
   }
 
-  /// Returns the version of the libvirt client library on the workstation.
   static func libraryVersion() throws(LibvirtError) -> String {
     var library: UInt = 0
     try unsafe checked { unsafe clv_version(&library, $0) }
@@ -78,7 +77,7 @@ struct ConnectHandle: ~Copyable {
     try unsafe text { unsafe clv_expanded_cpu(pointer, cpu, $0, $1) }
   }
 
-  /// Returns the XML definition of a host network interface, or nil if no interface has that name.
+  /// Returns the XML definition of a host network interface.
   func interface(_ name: String) throws(LibvirtError) -> String? {
     do {
       return try unsafe text { unsafe clv_interface_xml(pointer, name, $0, $1) }
@@ -89,7 +88,7 @@ struct ConnectHandle: ~Copyable {
 
   // MARK: objects
 
-  /// Calls `body` with each network, skipping any network that disappears during the iteration.
+  /// Calls `body` with each network, skipping any that disappears meanwhile.
   func networks<T>(
     _ body: (borrowing NetworkHandle) throws(LibvirtError) -> T
   ) throws(LibvirtError) -> [T] {
@@ -115,7 +114,7 @@ struct ConnectHandle: ~Copyable {
     unsafe NetworkHandle(owning: try definition { unsafe clv_network_create(pointer, xml, $0, $1) })
   }
 
-  /// Calls `body` with each storage pool, skipping any pool that disappears during the iteration.
+  /// Calls `body` with each storage pool, skipping any that disappears meanwhile.
   func pools<T>(
     _ body: (borrowing PoolHandle) throws(LibvirtError) -> T
   ) throws(LibvirtError) -> [T] {
@@ -139,8 +138,7 @@ struct ConnectHandle: ~Copyable {
     return unsafe PoolHandle(owning: found)
   }
 
-  /// Returns the pool whose target directory is `path`. Returns nil if there is no such pool, or if
-  /// the driver cannot look up pools by path.
+  /// Returns the pool whose target is `path`, or nil if there is none or the driver cannot tell.
   func pool(path: String) throws(LibvirtError) -> PoolHandle? {
     do {
       return unsafe PoolHandle(
@@ -159,14 +157,13 @@ struct ConnectHandle: ~Copyable {
     unsafe PoolHandle(owning: try definition { unsafe clv_pool_open(pointer, xml, $0, $1) })
   }
 
-  /// Creates a stream, which is blocking unless `waits` is false.
   func stream(waits: Bool = true) throws(LibvirtError) -> StreamHandle {
     let flags = waits ? 0 : VIR_STREAM_NONBLOCK.rawValue
     return unsafe StreamHandle(
       owning: try handle { unsafe clv_stream(pointer, flags, $0, $1) })
   }
 
-  /// Calls `body` with each domain, skipping any domain that disappears during the iteration.
+  /// Calls `body` with each domain, skipping any that disappears meanwhile.
   func domains<T>(
     only filter: virConnectListAllDomainsFlags? = nil,
     _ body: (borrowing DomainHandle) throws(LibvirtError) -> T
@@ -190,9 +187,8 @@ struct ConnectHandle: ~Copyable {
   }
 }
 
-/// Calls `body` with each libvirt object pointer, and transfers ownership of the pointer to `body`.
-/// Every pointer is visited even after a failure, so that none leaks. An object that has
-/// disappeared is skipped. The first other error is thrown at the end.
+/// Hands each pointer over to `body`, skipping objects that have disappeared. The first other error
+/// is thrown only at the end, so that no pointer leaks.
 func mapExistingObjects<T>(
   _ list: [OpaquePointer], _ body: (OpaquePointer) throws(LibvirtError) -> T
 ) throws(LibvirtError) -> [T] {

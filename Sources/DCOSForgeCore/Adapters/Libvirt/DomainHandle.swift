@@ -1,7 +1,7 @@
 import CLibvirt
 import ForgeModel
 
-/// Owns a reference to a libvirt domain (`virDomainPtr`).
+/// An owned reference to a libvirt domain (`virDomainPtr`).
 @safe
 struct DomainHandle: ~Copyable {
   private let pointer: OpaquePointer
@@ -17,12 +17,11 @@ struct DomainHandle: ~Copyable {
     try unsafe uuidText { unsafe clv_domain_uuid(pointer, $0, $1) }
   }
 
-  /// Represents libvirt's domain state. It distinguishes a domain that the host has `paused` from a
-  /// guest that has suspended itself (`asleep`).
+  /// A domain's state. The host makes a domain `paused`; a guest that suspends itself is `asleep`.
   enum State {
     case running, paused, asleep, shutoff, crashed
 
-    /// Converts the state to the one that the `Hypervisor` protocol reports.
+    /// The state as the `Hypervisor` protocol reports it.
     var reported: DomainRecord.State {
       switch self {
       case .running: .running
@@ -47,21 +46,20 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  /// Returns the domain's maximum memory, or zero if libvirt does not report it.
+  /// The maximum memory, or zero if libvirt does not report it.
   var memory: ByteCount {
     let kibibytes = unsafe clv_domain_memory(pointer)
     return ByteCount(bytes: min(Int64(clamping: kibibytes), .max / 1024) * 1024)
   }
 
-  /// Returns the persistent definition. If `live` is true and the domain is running, returns the
-  /// live definition instead.
+  /// Returns the persistent definition, or with `live` that of a running domain.
   func xml(live: Bool = false) throws(LibvirtError) -> String {
     let flags = live ? 0 : VIR_DOMAIN_XML_INACTIVE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
   }
 
-  /// Returns the persistent definition, including its passwords. Redefining a domain from XML
-  /// without them would remove them.
+  /// Returns the persistent definition with its passwords, which a redefinition would otherwise
+  /// lose.
   func xmlWithSecrets() throws(LibvirtError) -> String {
     let flags = VIR_DOMAIN_XML_INACTIVE.rawValue | VIR_DOMAIN_XML_SECURE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
@@ -71,8 +69,7 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_domain_autostart(pointer, isOn ? 1 : 0, $0) }
   }
 
-  /// Replaces a device in the persistent definition, or in the current definition if `live` is
-  /// true.
+  /// Replaces a device in the persistent definition, or with `live` in the current one.
   func updateDevice(_ xml: String, live: Bool) throws(LibvirtError) {
     let flags = (live ? VIR_DOMAIN_AFFECT_CURRENT : VIR_DOMAIN_AFFECT_CONFIG).rawValue
     try unsafe checked { unsafe clv_domain_update_device(pointer, xml, flags, $0) }
@@ -83,7 +80,6 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_domain_set_live_metadata(pointer, xml, prefix, namespace, $0) }
   }
 
-  /// Returns the metadata element in the given XML namespace, or nil if there is none.
   func metadata(_ namespace: String) throws(LibvirtError) -> String? {
     do {
       return try unsafe text { unsafe clv_domain_metadata(pointer, namespace, $0, $1) }
@@ -92,8 +88,7 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  /// Replaces the metadata element in the given XML namespace. Returns false if the domain does not
-  /// exist.
+  /// Replaces the metadata in an XML namespace. Returns false if the domain does not exist.
   func setMetadata(
     _ xml: String, prefix: String, namespace: String
   ) throws(LibvirtError) -> Bool {
@@ -105,7 +100,7 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  /// Starts the domain. It is not an error if the domain is already running.
+  /// Starts the domain unless it is running.
   func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_domain_start(pointer, $0) }
@@ -139,7 +134,7 @@ struct DomainHandle: ~Copyable {
     try unsafe ignoringNotFound { unsafe clv_domain_discard_save(pointer, $0) }
   }
 
-  /// Powers the domain off immediately. It is not an error if the domain is not running.
+  /// Powers the domain off immediately if it is running.
   func destroy() throws(LibvirtError) {
     do {
       try unsafe ignoringNotFound { unsafe clv_domain_destroy(pointer, $0) }
@@ -176,14 +171,14 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_snapshot_revert(pointer, snapshot, $0) }
   }
 
-  /// Deletes a snapshot. It is not an error if the snapshot does not exist.
+  /// Deletes a snapshot if it exists.
   func deleteSnapshot(_ name: String) throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_snapshot_delete(pointer, name, $0) }
   }
 
-  /// Returns the domain's IPv4 addresses according to `source`. The result is empty if that source
-  /// cannot be queried for this driver or domain. Internal errors are also ignored, because libvirt
-  /// 9.0 fails to read the ARP table with one ("wrong nlmsg len").
+  /// Returns the domain's IPv4 addresses, or none if `source` cannot be queried. Internal errors
+  /// are also ignored, because libvirt 9.0 fails to read the ARP table with one ("wrong nlmsg
+  /// len").
   func addresses(
     _ source: virDomainInterfaceAddressesSource
   ) throws(LibvirtError) -> [String] {
@@ -213,7 +208,6 @@ struct DomainHandle: ~Copyable {
     return addresses
   }
 
-  /// Undefines the domain. It is not an error if the domain does not exist.
   func undefine() throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_domain_undefine(pointer, $0) }
   }

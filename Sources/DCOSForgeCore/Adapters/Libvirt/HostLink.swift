@@ -5,21 +5,18 @@ import FoundationEssentials
 import Glibc
 internal import Subprocess
 
-/// Manages one SSH connection to a remote hypervisor, and forwards local sockets over it to libvirt
-/// and to the nodes. The operator's own `ssh` opens the connection, so host keys, agents,
-/// certificates and jump hosts come from their ssh_config. The connection persists for a minute
-/// after its last use, so that the next command can reuse it.
+/// An SSH connection to a remote hypervisor that forwards local sockets to libvirt and the nodes.
+///
+/// The operator's `ssh` opens it, so their ssh_config applies. It persists for a minute after its
+/// last use, so that the next command can reuse it.
 package actor HostLink {
   private let host: HypervisorHost
   private let directory: String
-  /// All of this link's socket paths start with this prefix. It must be short, because the kernel
-  /// limits a socket path to 107 bytes.
+  /// The start of all socket paths. It must be short, because the kernel limits them to 107 bytes.
   private let socketPrefix: String
-  /// This is the SSH login that is in progress, if any. Concurrent callers share it, because sshd
-  /// refuses many simultaneous logins.
+  /// The login in progress. Callers share it, because sshd refuses many simultaneous logins.
   private var login: Task<(isSuccess: Bool, error: String), any Error>?
-  /// Contains the error output of a refused login, and the time until which no new login is
-  /// attempted. See ``SSHPenalty``.
+  /// The error output of a refused login, and when to try again. See ``SSHPenalty``.
   private var refusal: (said: String, expiry: ContinuousClock.Instant)?
   private let refusalPause: Duration
   private var hostCheck: Task<String?, Never>?
@@ -30,12 +27,12 @@ package actor HostLink {
   private var waiting: [CheckedContinuation<Void, Never>] = []
 
   private static let processLimit = Duration.seconds(60)
-  /// This timeout for `ssh` to connect is in seconds.
+  /// The timeout for `ssh` to connect, in seconds.
   private static let connectLimit = 20
-  /// An unused connection stays open for this many seconds.
+  /// The time that an unused connection stays open, in seconds.
   private static let idleLimit = 60
 
-  /// The SSH connection is not opened until the link is first used.
+  /// Creates a link that connects on first use.
   package init(
     to host: HypervisorHost, directory: String = "/tmp/dcosforge-\(getuid())",
     refusalPause: Duration = SSHPenalty.pause
@@ -47,18 +44,15 @@ package actor HostLink {
     socketPrefix = directory + "/" + SHA256Sum(hashing: Array(way.utf8)).description.prefix(12)
   }
 
-  /// This URI reaches the hypervisor through the link. It works only after ``openHypervisor()`` has
-  /// returned.
+  /// The URI through the link, which works only after ``openHypervisor()``.
   nonisolated var uri: String { "qemu+unix:///system?socket=\(socketPrefix)-libvirt" }
 
-  /// Forwards a local socket to the hypervisor's libvirt socket, and opens the SSH connection first
-  /// if necessary.
+  /// Forwards a local socket to libvirt's socket, connecting first if necessary.
   func openHypervisor() async throws(ForgeError) {
     try await forward("\(socketPrefix)-libvirt", to: host.socket)
   }
 
-  /// Returns a closure that provides the path of a local socket that is forwarded to a node's sshd.
-  /// The closure throws an `unreachable` error if the hypervisor cannot be reached within `limit`.
+  /// Returns a closure that provides the path of a local socket forwarded to a node's sshd.
   package nonisolated func tunnel(within limit: Duration? = nil)
     -> @Sendable (NodeEndpoint) async throws(ForgeError) -> String
   {
@@ -115,15 +109,14 @@ package actor HostLink {
     try await socket(to: endpoint.address, port: endpoint.port)
   }
 
-  /// Returns the path of a local socket that is forwarded to a TCP port of a node. Throws an
-  /// `unreachable` error if the hypervisor cannot be reached.
+  /// Returns the path of a local socket that is forwarded to a TCP port of a node.
   package func socket(to address: IPv4Address, port: Int) async throws(ForgeError) -> String {
     let path = "\(socketPrefix)-\(address)-\(port)"
     try await forward(path, to: "\(address):\(port)")
     return path
   }
 
-  /// Forwards the local socket at `path` to `target`. An existing forwarding is reused.
+  /// Forwards the local socket at `path` to `target`, reusing an existing forwarding.
   private func forward(_ path: String, to target: String) async throws(ForgeError) {
     // The socket directory must be private. If another user controlled it, its control socket could
     // lead to that user's SSH connection.
@@ -140,7 +133,7 @@ package actor HostLink {
     guard forwarded.isSuccess else { throw unreachable(forwarded.error) }
   }
 
-  /// Tells the existing SSH control master to start (`forward`) or stop (`cancel`) a forwarding.
+  /// Tells the SSH control master to start (`forward`) or stop (`cancel`) a forwarding.
   private func control(
     _ verb: String, _ path: String, _ target: String
   ) async throws(ForgeError) -> (isSuccess: Bool, error: String) {

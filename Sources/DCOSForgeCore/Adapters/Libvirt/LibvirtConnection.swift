@@ -2,8 +2,7 @@ import ForgeModel
 import ForgePorts
 import ForgeSupport
 
-/// Runs libvirt calls on a single connection, using a dedicated executor. The connection is opened
-/// on first use, and is reopened by the next call if it breaks.
+/// A connection to libvirt with its own executor. It opens on first use, and reopens if it breaks.
 actor LibvirtConnection {
   private let uri: String
   private let link: HostLink?
@@ -12,14 +11,11 @@ actor LibvirtConnection {
   private let daemon: DaemonHistory
   /// The value of ``DaemonHistory/restarts`` when the connection was opened.
   private var restarts = 0
-  /// This is the stream of a domain's serial console, and is set only if the connection is
-  /// dedicated to that console.
+  /// The stream of the serial console to which this connection is dedicated, if any.
   private var console: StreamHandle?
   private var hasConsole = false
   private var consoleDomain = ""
 
-  /// Reaches libvirt through the SSH connection `link`, or connects to the URI directly if `link`
-  /// is nil.
   init(uri: String, link: HostLink?, daemon: DaemonHistory = DaemonHistory()) {
     self.daemon = daemon
     self.uri = uri
@@ -30,9 +26,8 @@ actor LibvirtConnection {
     unsafe executor.asUnownedSerialExecutor()
   }
 
-  /// Runs `body` with the open connection. `action` completes the error message "cannot …", and
-  /// `subject` names the libvirt object. If `body` throws a ``LibvirtError``, it is converted to a
-  /// ``ForgeError``. A ``ForgeError`` from `body` is rethrown unchanged.
+  /// Runs `body` with the open connection. In errors, `action` completes "cannot …", and `subject`
+  /// names the libvirt object.
   func perform<T: Sendable>(
     _ action: String, on subject: String,
     _ body: @Sendable (borrowing ConnectHandle) throws -> T
@@ -111,10 +106,10 @@ actor LibvirtConnection {
   }
 }
 
-/// Tracks whether a libvirt daemon has ever responded, and since when it has been down. All
-/// connections to the daemon share one instance.
+/// A record, shared by all connections, of whether a daemon has responded and since when it is
+/// down.
 final class DaemonHistory: Sendable {
-  /// A daemon that has responded before is given this long to restart.
+  /// The time that a daemon that has responded before is given to restart.
   private static let restartLimit = Duration.seconds(15)
 
   private let state = Locked<(hasResponded: Bool, downSince: ContinuousClock.Instant?)>(
@@ -133,8 +128,8 @@ final class DaemonHistory: Sendable {
 
   func noteConnection() { state.withLock { $0 = (true, nil) } }
 
-  /// Records a failed connection attempt, and returns true if the caller should wait and try again.
-  /// The wait is measured from the start of the outage, so later calls do not each wait again.
+  /// Records a failed connection attempt, and returns whether to wait and try again. The wait
+  /// counts from the start of the outage, so later calls do not each wait again.
   func mayBeRestarting() -> Bool {
     state.withLock { state in
       guard state.hasResponded else { return false }
@@ -146,10 +141,10 @@ final class DaemonHistory: Sendable {
 }
 
 extension LibvirtConnection: SerialConsole {
-  /// A silent console is polled at this interval, which keeps typing responsive at little CPU cost.
+  /// The interval for polling a silent console, which keeps typing responsive at little CPU cost.
   private static let pause = Duration.milliseconds(15)
 
-  /// Opens a domain's serial console. From then on, this connection is dedicated to that console.
+  /// Opens a domain's serial console, and dedicates this connection to it.
   func openConsole(uuid: String) async throws(ForgeError) {
     try await open()
     consoleDomain = uuid
@@ -167,8 +162,7 @@ extension LibvirtConnection: SerialConsole {
     }
   }
 
-  /// Opens the domain's console and stores its stream in `console`. Returns false if the domain
-  /// does not exist.
+  /// Stores the console's stream in `console`, or returns false if the domain does not exist.
   private static func connect(
     _ console: inout StreamHandle?, to uuid: String, _ connection: borrowing ConnectHandle
   ) throws(LibvirtError) -> Bool {
@@ -179,8 +173,6 @@ extension LibvirtConnection: SerialConsole {
     return true
   }
 
-  /// Waits for output from the VM and returns it. Returns an empty array once the console has
-  /// closed.
   func receive() async throws(ForgeError) -> [UInt8] {
     while !Task.isCancelled {
       do throws(LibvirtError) {
@@ -213,8 +205,7 @@ extension LibvirtConnection: SerialConsole {
     }
   }
 
-  /// Returns true if the console's domain has stopped running. libvirt reports this only as a
-  /// broken stream.
+  /// Whether the console's domain has stopped, which libvirt reports only as a broken stream.
   private var hasStopped: Bool {
     switch connection {
     case .some(let connection):

@@ -2,18 +2,18 @@ import CLibvirt
 import ForgeModel
 import Glibc
 
-/// Contains the raw error of a failed libvirt API call, before it is converted to a ``ForgeError``.
+/// The raw error of a libvirt call.
 struct LibvirtError: Error {
   let code: virErrorNumber
-  /// Identifies the libvirt subsystem that reported the error.
+  /// The libvirt subsystem that reported the error.
   let domain: virErrorDomain
-  /// If a system call failed on the hypervisor, this is its errno.
+  /// The errno, if a system call failed on the hypervisor.
   private let number: Int32
   let message: String
-  /// This is true if the failed call tried to define or create an object.
+  /// Whether the call tried to define or create an object.
   var isFromDefineCall = false
-  /// If set, this names the specific operation that failed. It completes the error message "cannot
-  /// …" in place of the caller's more general description.
+  /// The specific operation that failed, which completes "cannot …" in place of the caller's
+  /// action.
   private var part: String?
 
   init(_ error: clv_error) {
@@ -27,15 +27,13 @@ struct LibvirtError: Error {
 
   static let buildingPool = "create the storage pool's directory"
 
-  /// Returns a copy of the error that names the specific operation that failed. `part` completes
-  /// the error message "cannot …".
+  /// Returns the error with `part` as the operation that completes "cannot …".
   func during(_ part: String) -> LibvirtError {
     var fault = self
     fault.part = part
     return fault
   }
 
-  /// This is true if the object that the call referred to does not exist.
   var isNotFound: Bool {
     [
       VIR_ERR_NO_DOMAIN, VIR_ERR_NO_NETWORK, VIR_ERR_NO_STORAGE_POOL, VIR_ERR_NO_STORAGE_VOL,
@@ -59,25 +57,22 @@ struct LibvirtError: Error {
   /// Whether the object is in the wrong state for the call, such as stopped instead of running.
   var isWrongState: Bool { code == VIR_ERR_OPERATION_INVALID }
 
-  /// This is true if a file or directory does not exist on the hypervisor.
   var isMissingFile: Bool { code == VIR_ERR_SYSTEM_ERROR && number == ENOENT && !isFromTransport }
 
-  /// This is true if a pool cannot start because there is no directory at its path.
+  /// Whether a pool cannot start because there is no directory at its path.
   var isMissingDirectory: Bool {
     code == VIR_ERR_SYSTEM_ERROR && [ENOENT, ENOTDIR].contains(number) && !isFromTransport
   }
 
-  /// Detects a full disk. It also searches the message, because libvirt passes on only the text of
-  /// an error from qemu-img or QEMU.
+  /// Whether a disk is full. libvirt passes on only the text of an error from qemu-img or QEMU.
   var isDiskFull: Bool {
     code == VIR_ERR_SYSTEM_ERROR && [ENOSPC, EDQUOT].contains(number)
       || message.contains("No space left on device")
   }
 
-  /// This is true if a definition was refused because another object has the same name. For
-  /// networks, pools and domains, libvirt reports this with a generic code that it also uses for
-  /// other failures. The message may be translated, so the conflict is recognized by the other
-  /// object's UUID in the text.
+  /// Whether another object has the name in the definition. For networks, pools and domains,
+  /// libvirt uses a generic code and a message that may be translated, so the conflict is
+  /// recognized by the other object's UUID in the text.
   private var isNameTaken: Bool {
     guard isFromDefineCall else { return false }
     return [VIR_ERR_DOM_EXIST, VIR_ERR_NETWORK_EXIST, VIR_ERR_STORAGE_VOL_EXIST].contains(code)
@@ -85,14 +80,13 @@ struct LibvirtError: Error {
         && message.contains(/\s[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/)
   }
 
-  /// This is true if the call failed because a bridge does not exist. A missing bridge appears as
-  /// an MTU error, because libvirt first queries the bridge's MTU (virNetDevTapCreateInBridgePort).
+  /// Whether a bridge does not exist. That appears as an MTU error, because libvirt first queries
+  /// the bridge's MTU (virNetDevTapCreateInBridgePort).
   private var isBridgeMissing: Bool {
     code == VIR_ERR_SYSTEM_ERROR && number == ENODEV && message.contains("MTU")
   }
 
-  /// Guesses from common English words whether the message is translated, because libvirt does not
-  /// report the daemon's locale.
+  /// Whether the message seems translated. libvirt does not report the daemon's locale.
   private var isTranslated: Bool {
     let english: Set<Substring> = [
       "cannot", "denied", "failed", "for", "invalid", "is", "not", "of", "the", "timed", "to",
@@ -101,9 +95,8 @@ struct LibvirtError: Error {
     return english.isDisjoint(with: message.lowercased().split { !$0.isLetter })
   }
 
-  /// Converts the libvirt error to a ``ForgeError`` with advice. `action` completes the error
-  /// message "cannot …", and `subject` names the libvirt object. Pass true for `connectionBroke` if
-  /// the connection was lost during the call.
+  /// Returns a ``ForgeError`` with advice. `action` completes "cannot …", and `subject` names the
+  /// libvirt object.
   func evaluated(action: String, on subject: String, at uri: String, connectionBroke: Bool)
     -> ForgeError
   {
@@ -162,8 +155,7 @@ struct LibvirtError: Error {
   }
 }
 
-/// Calls a C shim function and returns its result. Throws the libvirt error if the result is
-/// negative.
+/// Calls a C shim function, and throws the libvirt error if its result is negative.
 @discardableResult
 func checked(
   _ call: (UnsafeMutablePointer<clv_error>) -> Int32
@@ -186,8 +178,7 @@ func handle(
   return unsafe pointer
 }
 
-/// Calls a C shim function that defines or creates a libvirt object, and returns the object's
-/// pointer.
+/// Calls a C shim function that defines or creates a libvirt object.
 func definition(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtError) -> OpaquePointer {
@@ -200,8 +191,7 @@ func definition(
   }
 }
 
-/// Calls a C shim function that looks up a libvirt object. Returns nil if the object does not
-/// exist.
+/// Calls a C shim function that looks up a libvirt object, which may not exist.
 func present(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtError) -> OpaquePointer? {
@@ -212,7 +202,6 @@ func present(
   }
 }
 
-/// Calls a C shim function, and treats an "object not found" error as success.
 func ignoringNotFound(
   _ call: (UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtError) {
@@ -222,7 +211,7 @@ func ignoringNotFound(
   }
 }
 
-/// Calls a C shim function that allocates a string. Returns a copy and frees the original.
+/// Calls a C shim function that allocates a string, which is copied and freed.
 func text(
   _ call: (
     UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>, UnsafeMutablePointer<clv_error>
@@ -237,7 +226,6 @@ func text(
   return unsafe String(cString: characters)
 }
 
-/// Calls a C shim function that writes a UUID into a fixed-size buffer, and returns the UUID.
 func uuidText(
   _ call: (UnsafeMutablePointer<CChar>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtError) -> String {
@@ -251,8 +239,7 @@ func uuidText(
   return String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
 }
 
-/// Calls a C shim function that allocates an array of libvirt objects. The array is freed here, but
-/// the caller must free each object.
+/// Calls a C shim function that lists libvirt objects. The caller must free each object.
 func handles(
   _ call: (
     UnsafeMutablePointer<UnsafeMutablePointer<OpaquePointer?>?>, UnsafeMutablePointer<clv_error>

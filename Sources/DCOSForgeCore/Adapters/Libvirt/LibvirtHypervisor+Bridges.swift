@@ -1,8 +1,7 @@
 import ForgeLibvirtXML
 package import ForgeModel
 
-/// These methods detect and repair running domains whose tap device has been detached from its
-/// bridge.
+/// The detection and repair of tap devices that have been detached from their bridge.
 extension LibvirtHypervisor {
   /// Sets `isDetached` on each running VM whose tap device has left its bridge.
   ///
@@ -37,9 +36,8 @@ extension LibvirtHypervisor {
     for (index, portID) in remote where !ports.contains(portID) { vms[index].isDetached = true }
   }
 
-  /// Reattaches a running domain to its bridge, by moving it to a transient network and back. The
-  /// detour is necessary because libvirt reattaches a tap device only if the bridge's name changes
-  /// (`qemuDomainChangeNet`).
+  /// Reattaches a running domain to its bridge by way of a transient network, because libvirt
+  /// reattaches a tap device only if the bridge's name changes (`qemuDomainChangeNet`).
   package func reattach(uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("attach the domain to its bridge", on: subject) { connection in

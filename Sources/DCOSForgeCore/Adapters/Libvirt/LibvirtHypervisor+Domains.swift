@@ -4,8 +4,6 @@ package import ForgeModel
 import ForgePorts
 
 extension LibvirtHypervisor {
-  /// Lists the domains with their ownership metadata, sorted by name. Domains that exist only to
-  /// store a cluster's lease (its lock) are omitted.
   package func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord] {
     try await perform("list the domains", on: uri) { connection in
       // Filtered listings give the state of most domains in one call. libvirt has no such bulk call
@@ -48,7 +46,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Returns the record with each disk of the form `POOL/NAME` resolved to its path.
+  /// Resolves each disk of the form `POOL/NAME` to its path.
   private static func resolvingVolumes(
     of record: DomainRecord, _ connection: borrowing ConnectHandle
   ) throws -> DomainRecord {
@@ -64,8 +62,6 @@ extension LibvirtHypervisor {
     return record
   }
 
-  /// Defines a persistent domain, validated against libvirt's schema. An existing domain with the
-  /// same UUID is redefined.
   package func defineDomain(_ definition: DomainDefinition) async throws(ForgeError) {
     try await perform("define the domain", on: "domain \(definition.name)") { connection in
       let directory = try Self.directory(of: definition.pool, connection)
@@ -112,7 +108,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Starts the domain, or resumes it if it is paused. A running domain is left unchanged.
   package func startDomain(uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("start the domain", on: subject) { connection in
@@ -157,7 +152,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Stops a domain immediately, as if its power were cut.
   package func destroyDomain(uuid: String) async throws(ForgeError) {
     try await perform("stop the domain", on: "domain \(uuid)") { connection in
       guard let domain = try connection.domain(uuid: uuid) else { return }
@@ -166,9 +160,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Undefines a stopped domain, and removes its snapshot metadata, managed save image and console
-  /// volume. The console volume is deleted first, so that after a kill the next run still finds the
-  /// domain and can finish the removal.
+  /// Undefines a stopped domain. Its console volume is deleted first, so that after a kill the next
+  /// run still finds the domain and can finish the removal.
   package func undefineDomain(uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await perform("undefine the domain", on: subject) { connection in
@@ -186,8 +179,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Returns the VM's addresses from the host's ARP table, or from the DHCP leases if the table has
-  /// none.
   package func addresses(uuid: String) async throws(ForgeError) -> [IPv4Address] {
     try await perform("read the addresses", on: "domain \(uuid)") { connection in
       guard let domain = try connection.domain(uuid: uuid) else { return [] }
@@ -197,7 +188,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Returns the domain's persistent definition, without the values that libvirt considers secret.
   package func domainXML(uuid: String) async throws(ForgeError) -> String {
     let subject = "domain \(uuid)"
     return try await perform("read the domain", on: subject) { connection in
@@ -208,8 +198,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Returns the last lines of the serial console log, for use in error messages. The result is
-  /// empty if the log cannot be read.
   package func consoleTail(uuid: String, lines: Int) async -> String {
     let bytes = try? await perform("read the console", on: "domain \(uuid)") { connection in
       guard let domain = try connection.domain(uuid: uuid),
@@ -222,7 +210,7 @@ extension LibvirtHypervisor {
     return ConsoleLog.tail(of: bytes ?? [], lines: lines)
   }
 
-  /// This many bytes are read from the end of a console log to find its last lines.
+  /// The number of bytes to read from the end of a console log.
   private static var consoleWindow: Int64 { 65536 }
 
   // Returns the pool volume that contains the domain's console log, or nil if there is none. With

@@ -1,7 +1,7 @@
 import ForgeLibvirtXML
 package import ForgeModel
 
-/// These methods read files on the hypervisor, which libvirt allows only through storage pools.
+/// Access to files on the hypervisor, which libvirt allows only through storage pools.
 extension LibvirtHypervisor {
   package func files(at paths: Set<String>) async throws(ForgeError) -> [String: VolumeRecord] {
     let pools = try await pools()
@@ -54,8 +54,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Reads from `offset` until the end of the volume, or until at least `count` bytes have been
-  /// read.
+  /// Reads from `offset` to the end of the volume, or until it has at least `count` bytes.
   static func read(
     _ volume: borrowing VolumeHandle, from offset: Int64, count: Int,
     _ connection: borrowing ConnectHandle

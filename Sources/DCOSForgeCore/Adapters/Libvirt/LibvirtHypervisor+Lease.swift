@@ -2,8 +2,6 @@ import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
-  /// Returns the named cluster's lease, which is the lock that a running dcosforge command holds,
-  /// or nil if there is none.
   package func lease(of cluster: String) async throws(ForgeError) -> Lease? {
     let name = Lease.domainName(of: cluster)
     return try await perform("read the lease", on: "domain \(name)") { connection in
@@ -17,9 +15,8 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Locks the cluster by defining a placeholder domain, which represents the lease. libvirt
-  /// refuses this if a domain with the same name and another UUID exists, which makes the lock
-  /// exclusive.
+  /// Defines a placeholder domain as the lease. It is exclusive, because libvirt refuses a second
+  /// domain with the same name and another UUID.
   package func createLease(_ lease: Lease) async throws(ForgeError) {
     let subject = "domain \(lease.domainName)"
     try await perform("create the lease", on: subject) { connection in
@@ -32,8 +29,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Renews the cluster's lock (lease) by updating the metadata of the placeholder domain that
-  /// represents it. Returns false if that domain has been removed.
   package func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool {
     try await perform("renew the lease", on: "domain \(lease.domainName)") { connection in
       guard let domain = try connection.domain(uuid: lease.uuid) else { return false }
@@ -42,8 +37,7 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Undefines the placeholder domain that serves as the cluster's lock (lease). This works even in
-  /// a canceled task, and even if someone has started that domain.
+  /// Undefines the lease's domain, even if someone has started it.
   package func removeLease(uuid: String) async throws(ForgeError) {
     try await perform(
       "remove the lease", on: "domain \(uuid)", evenWhenCancelled: true
@@ -54,8 +48,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Returns true if the domain is a placeholder that serves as a cluster's lock (lease). Metadata
-  /// is queried only if the domain's name has the prefix of such placeholders.
   static func isLease(_ domain: borrowing DomainHandle) throws(LibvirtError) -> Bool {
     guard domain.name.hasPrefix(Lease.domainPrefix) else { return false }
     return try domain.metadata(LeaseXML.namespace) != nil

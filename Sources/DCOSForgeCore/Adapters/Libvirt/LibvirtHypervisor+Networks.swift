@@ -16,8 +16,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Defines a persistent network with autostart, and starts it. An existing network with the same
-  /// UUID is redefined.
   package func ensureNetwork(_ definition: NetworkDefinition) async throws(ForgeError) {
     try await perform("define the network", on: "network \(definition.name)") { connection in
       try Self.checkAddressingUnchanged(definition, connection)

@@ -2,7 +2,6 @@ import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
-  /// Requests a graceful shutdown of the guest, and records `time` in the domain's live metadata.
   package func shutDownDomain(uuid: String, at time: Int64) async throws(ForgeError) {
     try await onDomain(uuid, "shut down the domain") { domain in
       guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
@@ -24,7 +23,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Lists the snapshots of all domains, sorted by domain and then by name.
   package func snapshots() async throws(ForgeError) -> [SnapshotRecord] {
     try await perform("list the snapshots", on: uri) { connection in
       try connection.domains { (domain) throws(LibvirtError) in
@@ -38,7 +36,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Creates an internal snapshot of a stopped domain's disks, definition and ownership metadata.
   package func createSnapshot(_ name: String, uuid: String) async throws(ForgeError) {
     try await onDomain(uuid, "create a snapshot") { domain in
       try Self.requireShutOff(domain)
@@ -46,7 +43,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Reverts a stopped domain to a snapshot.
   package func revertDomain(uuid: String, to snapshot: String) async throws(ForgeError) {
     try await onDomain(uuid, "restore snapshot \(snapshot)") { domain in
       try Self.requireShutOff(domain)
@@ -54,23 +50,20 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Deletes a snapshot. It is not an error if the snapshot does not exist.
   package func deleteSnapshot(_ name: String, uuid: String) async throws(ForgeError) {
     try await perform("delete snapshot \(name)", on: "domain \(uuid)") { connection in
       try connection.domain(uuid: uuid)?.deleteSnapshot(name)
     }
   }
 
-  /// Throws if the domain is not shut off, because libvirt would include a running domain's memory
-  /// in the snapshot.
+  /// Throws unless the domain is shut off, because a snapshot would include its memory.
   private static func requireShutOff(_ domain: borrowing DomainHandle) throws {
     guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
     throw ForgeError(
       .hypervisor, "the domain is not shut off", on: "domain \(domain.name)", disposition: .final)
   }
 
-  /// Runs `body` on a domain, and throws if the domain does not exist. The call gets a dedicated
-  /// connection, because it may write disks and take a long time.
+  /// Runs `body` on a dedicated connection, because it may write disks and take a long time.
   private func onDomain(
     _ uuid: String, _ action: String,
     _ body: @escaping @Sendable (borrowing DomainHandle) throws -> Void

@@ -27,11 +27,10 @@ import SystemPackage
 // always belongs to the cluster. If dcosforge is killed in between, the transient pool remains. All
 // readers treat it as absent, and the next scan stops it.
 
-/// Returns the name of the marker volume that exists while `volume` is only partially uploaded.
+/// Returns the name of the marker volume that exists while `volume` is being uploaded.
 private func partialMarker(of volume: String) -> String { volume + ".partial" }
 
-/// Returns true if a `.partial` marker next to this volume means that the volume is incomplete.
-/// This is false for VM disks, which are never uploaded.
+/// Returns whether a marker makes the volume incomplete. VM disks are never uploaded.
 private func canBePartial(_ volume: String) -> Bool {
   !volume.hasSuffix(".qcow2") || volume.hasPrefix("base")
 }
@@ -248,8 +247,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Deletes the volumes that `isOurs` selects, and then stops and undefines the pool. Throws if
-  /// any other volumes remain.
   package func removePool(
     uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError) {
@@ -282,8 +279,6 @@ extension LibvirtHypervisor {
     }
   }
 
-  /// Creates an empty volume or a qcow2 overlay. Throws if an overlay would be smaller than its
-  /// backing volume.
   package func createVolume(
     _ volume: VolumeDefinition, in pool: String
   ) async throws(ForgeError) {
@@ -443,11 +438,10 @@ extension LibvirtHypervisor {
     try stream.finish()
   }
 
-  /// An upload checks for cancellation after each chunk of this many bytes.
+  /// The number of bytes between an upload's checks for cancellation.
   private static var uploadChunk: Int { 1 << 20 }
 }
 
-/// Reads a ``ByteSource`` in chunks.
 private final class SourceReader {
   private let file: FileDescriptor?
   private let path: String

@@ -3,15 +3,15 @@ package import ForgeModel
 package import ForgePorts
 import ForgeSupport
 
-/// Implements ``Hypervisor`` for a local or remote libvirt URI. It uses only libvirt's API, even
-/// for volume contents, so that every URI works. Calls are spread over a few connections, and each
-/// upload has a dedicated one, so that a slow call blocks no others.
+/// A hypervisor behind a local or remote libvirt URI.
+///
+/// It uses only libvirt's API, even for volume contents, so that every URI works. Calls are spread
+/// over a few connections, and each upload has its own, so that a slow call blocks no others.
 package final class LibvirtHypervisor: Hypervisor {
-  /// By default, short calls are spread over at most this many connections.
+  /// The default number of connections for short calls.
   package static let defaultConnections = 8
 
-  /// Returns the name and version of the libvirt client library. Reading this property loads the
-  /// library.
+  /// The name and version of the client library. Reading this property loads the library.
   package static var library: String {
     "libvirt " + ((try? ConnectHandle.libraryVersion()) ?? "missing")
   }
@@ -22,8 +22,7 @@ package final class LibvirtHypervisor: Hypervisor {
   private let sharesUploads: Bool
   private let link: HostLink?
   private let daemon = DaemonHistory()
-  /// Reads `/proc` and `/sys` of the hypervisor, and is nil unless the libvirt daemon runs on the
-  /// workstation.
+  /// The hypervisor's kernel, or nil unless the libvirt daemon runs on the workstation.
   let kernel: LocalKernel?
   private let callLimit: Duration
   /// Whether the caller only reads, and would rather have no answer than wait for one.
@@ -31,17 +30,11 @@ package final class LibvirtHypervisor: Hypervisor {
   /// The number of calls that have timed out, and have still not returned.
   private let overdueCalls = Locked(0)
 
-  /// Creates a hypervisor client.
+  /// Creates a client that connects on the first call.
   ///
-  /// No connection is opened until the first call.
-  ///
-  /// `uri` is a libvirt URI, such as `qemu:///system` or `qemu+ssh://root@host/system`.
-  ///
-  /// `connections` is the maximum number of connections for short calls. If it is 1, uploads also
-  /// use that connection, because libvirt's test driver keeps separate state for each connection.
-  ///
-  /// `callLimit` is the timeout for a short call. libvirt has no timeout of its own, and a daemon
-  /// whose storage hangs still responds to keepalives.
+  /// If `connections` is 1, uploads share that connection, because libvirt's test driver keeps
+  /// separate state for each. `callLimit` is the timeout for a short call: libvirt has none, and a
+  /// daemon whose storage hangs still responds to keepalives.
   package init(
     uri: String, connections: Int = LibvirtHypervisor.defaultConnections,
     callLimit: Duration = .seconds(120), patience: Duration? = nil
@@ -59,9 +52,8 @@ package final class LibvirtHypervisor: Hypervisor {
     sharesUploads = connections <= 1
   }
 
-  /// Runs `body` on the connection that has the fewest calls in progress. In a canceled task, this
-  /// throws an `interrupted` error without starting, unless `evenWhenCancelled` is true. If the
-  /// connection breaks, such as when libvirtd restarts, an `idempotent` call is retried once.
+  /// Runs `body` on the least busy connection. If the connection breaks, such as when libvirtd
+  /// restarts, an `idempotent` call is retried once.
   func perform<T: Sendable>(
     _ action: String, on subject: String, evenWhenCancelled: Bool = false, idempotent: Bool = true,
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
@@ -146,7 +138,6 @@ package final class LibvirtHypervisor: Hypervisor {
     return error
   }
 
-  /// Runs a long call on a dedicated connection.
   func performOnDedicatedConnection<T: Sendable>(
     _ action: String, on subject: String, within limit: Duration = .seconds(1800),
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
@@ -157,7 +148,6 @@ package final class LibvirtHypervisor: Hypervisor {
     return try await perform(action, on: subject, over: connection, limit, body)
   }
 
-  /// Opens the serial console of a running domain, on a dedicated connection.
   package func openConsole(uuid: String) async throws(ForgeError) -> any SerialConsole {
     if Task.isCancelled { throw .stopped }
     let connection = LibvirtConnection(uri: uri, link: link, daemon: daemon)

@@ -1,8 +1,7 @@
 import ForgeSupport
 
-/// Runs `work` with a timeout, and returns nil if the timeout expires. A blocking libvirt call
-/// cannot be interrupted. On a timeout, the work is therefore canceled and abandoned, without
-/// waiting for it to finish. With `abandonsOnCancel`, it also is when the caller is canceled.
+/// Runs `work`, or returns nil after `limit` or, with `abandonsOnCancel`, on cancellation. The work
+/// is then canceled but not awaited, because a blocking libvirt call cannot be interrupted.
 func runWithTimeout<Value: Sendable>(
   to limit: Duration, abandonsOnCancel: Bool = false, _ work: @escaping @Sendable () async -> Value
 ) async -> Value? {

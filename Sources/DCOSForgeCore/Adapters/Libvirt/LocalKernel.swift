@@ -1,12 +1,12 @@
 import ForgeModel
 import Foundation
 
-/// Reads facts about a local hypervisor from `/proc` and `/sys`, where libvirt's API does not
-/// provide them. A local socket may lead into another network namespace. Devices are therefore
-/// recognized by their MAC address, or by a name that contains the network's UUID. Any other device
-/// is reported as unknown.
+/// The facts in `/proc` and `/sys` about a local hypervisor that libvirt's API does not provide.
+///
+/// A local socket may lead into another network namespace, so a device is known only by its MAC
+/// address, or by a name that contains the network's UUID.
 struct LocalKernel: Sendable {
-  /// This prefix is prepended to every path that is read, such as those in `/proc` and `/sys`.
+  /// The prefix of every path that is read.
   var root = ""
 
   private func text(_ path: String) -> String? {
@@ -15,9 +15,8 @@ struct LocalKernel: Sendable {
     }
   }
 
-  /// Returns the state of the interface's tap device, or nil if no local device matches. The device
-  /// is recognized by its address: libvirt gives it the guest's MAC address, with `fe` as the first
-  /// byte.
+  /// Returns the interface's local tap device, recognized by its address: libvirt gives it the
+  /// guest's MAC address with `fe` as the first byte.
   func tapDevice(of interface: DomainRecord.Interface) -> DomainRecord.TapDevice? {
     guard let tap = interface.tap, let bridge = interface.bridge,
       text("/sys/class/net/\(tap)/address") == "fe" + interface.mac.dropFirst(2)
@@ -47,15 +46,14 @@ struct LocalKernel: Sendable {
       name: name, routes: Workstation.routes(in: routes), isForwarding: forwarding != "0")
   }
 
-  /// Returns the kernel's `MemAvailable`. Unlike libvirt's figure for cached memory, it excludes
-  /// tmpfs and shared memory.
+  /// The kernel's `MemAvailable`. Unlike libvirt's figure for cached memory, it excludes tmpfs and
+  /// shared memory.
   var availableMemory: ByteCount? {
     let line = text("/proc/meminfo")?.firstMatch(of: /MemAvailable: +(\d{1,15}) kB/)
     return line.flatMap { Int64($0.1) }.map { ByteCount(bytes: $0 * 1024) }
   }
 
-  /// Returns true if the directory is empty or does not exist. Returns false if the current user is
-  /// not permitted to read it.
+  /// Returns whether the directory is empty or missing. An unreadable one counts as neither.
   func isEmptyOrMissing(directory path: String) -> Bool {
     do {
       return try FileManager.default.contentsOfDirectory(atPath: root + path).isEmpty

@@ -1,6 +1,6 @@
 import CLibvirt
 
-/// Owns a reference to a libvirt network (`virNetworkPtr`).
+/// An owned reference to a libvirt network (`virNetworkPtr`).
 @safe
 struct NetworkHandle: ~Copyable {
   private let pointer: OpaquePointer
@@ -16,8 +16,7 @@ struct NetworkHandle: ~Copyable {
     try unsafe uuidText { unsafe clv_network_uuid(pointer, $0, $1) }
   }
 
-  /// Returns the live definition if the network is running, and the persistent definition
-  /// otherwise.
+  /// Returns the live definition of a running network, or else the persistent one.
   func xml() throws(LibvirtError) -> String {
     try unsafe text { unsafe clv_network_xml(pointer, $0, $1) }
   }
@@ -45,7 +44,7 @@ struct NetworkHandle: ~Copyable {
     try unsafe checked { unsafe clv_network_autostart(pointer, $0) }
   }
 
-  /// Starts the network. It is not an error if the network is already running.
+  /// Starts the network unless it is running.
   func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_network_start(pointer, $0) }
@@ -54,7 +53,7 @@ struct NetworkHandle: ~Copyable {
     }
   }
 
-  /// Stops the network. It is not an error if the network is already stopped or does not exist.
+  /// Stops the network if it exists and is running.
   func stop() throws(LibvirtError) {
     do {
       try unsafe ignoringNotFound { unsafe clv_network_stop(pointer, $0) }
@@ -62,16 +61,14 @@ struct NetworkHandle: ~Copyable {
     }
   }
 
-  /// Undefines the network. It is not an error if the network does not exist.
   func undefine() throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_network_undefine(pointer, $0) }
   }
 
-  /// These sections of a running network's definition can be changed without a restart.
+  /// A section of a running network's definition that can change without a restart.
   enum Section {
-    /// This section of a libvirt network's XML lists the static DHCP addresses.
+    /// The static DHCP addresses.
     case dhcpHost
-    /// This section of a libvirt network's XML lists the DNS host names.
     case dnsHost
 
     fileprivate var number: virNetworkUpdateSection {

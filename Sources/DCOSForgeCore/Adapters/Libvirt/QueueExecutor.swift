@@ -1,7 +1,7 @@
 import Dispatch
 
-/// Runs an actor's jobs serially on a dedicated dispatch queue. libvirt's calls block. On the
-/// cooperative thread pool, a few of them would stall every other task.
+/// An executor with its own dispatch queue. libvirt's calls block, and on the cooperative thread
+/// pool a few of them would stall every other task.
 final class QueueExecutor: SerialExecutor {
   private let queue = DispatchQueue(label: "dcosforge.libvirt")
 

@@ -3,12 +3,10 @@ import Foundation
 internal import Subprocess
 internal import SystemPackage
 
-/// Builds cloud-init NoCloud seed images with xorriso. An image is an ISO 9660 file system with the
-/// volume label `cidata`. The same files always produce the same bytes.
+/// A reproducible cloud-init NoCloud seed: an ISO 9660 image with the volume label `cidata`.
 package enum SeedImage {
-  /// Returns an image that contains `files`, keyed by name, in its root directory. The files are
-  /// staged in a private temporary directory, which is removed before the call returns. Throws a
-  /// `hypervisor` error if xorriso is missing or fails.
+  /// Returns an image with `files`, keyed by name, in its root directory. They are staged in a
+  /// private temporary directory, which is then removed.
   package static func build(_ files: [String: String]) async throws(ForgeError) -> [UInt8] {
     try await build(files, in: FileManager.default.temporaryDirectory.path)
   }

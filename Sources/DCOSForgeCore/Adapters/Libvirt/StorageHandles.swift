@@ -1,7 +1,7 @@
 import CLibvirt
 import ForgeModel
 
-/// Owns a reference to a libvirt storage pool (`virStoragePoolPtr`).
+/// An owned reference to a libvirt storage pool (`virStoragePoolPtr`).
 @safe
 struct PoolHandle: ~Copyable {
   private let pointer: OpaquePointer
@@ -48,7 +48,7 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Starts the pool. It is not an error if the pool is already active.
+  /// Starts the pool unless it is active.
   func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_pool_start(pointer, $0) }
@@ -57,9 +57,8 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Rescans the pool's directory. libvirt refuses to rescan while volumes are being created or
-  /// uploaded. That error is ignored, because libvirt's listing already reflects its own calls,
-  /// which is sufficient.
+  /// Rescans the pool's directory. libvirt refuses while volumes are being created or uploaded;
+  /// that error is ignored, because its listing already reflects its own calls.
   func refresh() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_pool_refresh(pointer, $0) }
@@ -67,7 +66,7 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Stops the pool. It is not an error if the pool is already stopped or does not exist.
+  /// Stops the pool if it exists and is active.
   func stop() throws(LibvirtError) {
     do {
       try unsafe ignoringNotFound { unsafe clv_pool_stop(pointer, $0) }
@@ -75,17 +74,16 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Removes the directory of a stopped pool. Throws if the directory is not empty.
+  /// Removes the directory of a stopped pool, which must be empty.
   func deleteDirectory() throws(LibvirtError) {
     try unsafe checked { unsafe clv_pool_delete(pointer, $0) }
   }
 
-  /// Undefines the pool. It is not an error if the pool does not exist.
   func undefine() throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_pool_undefine(pointer, $0) }
   }
 
-  /// Returns the sorted names of the volumes that libvirt lists, without rescanning the directory.
+  /// Returns the sorted names of the volumes, without rescanning the directory.
   func volumeNames() throws(LibvirtError) -> [String] {
     let list = try unsafe handles { unsafe clv_volumes(pointer, $0, $1) }
     return try unsafe mapExistingObjects(list) { (pointer) throws(LibvirtError) in
@@ -109,7 +107,7 @@ struct PoolHandle: ~Copyable {
   }
 }
 
-/// Owns a reference to a libvirt volume (`virStorageVolPtr`).
+/// An owned reference to a libvirt volume (`virStorageVolPtr`).
 @safe
 struct VolumeHandle: ~Copyable {
   fileprivate let pointer: OpaquePointer
@@ -129,7 +127,7 @@ struct VolumeHandle: ~Copyable {
     try unsafe text { unsafe clv_volume_xml(pointer, $0, $1) }
   }
 
-  /// Returns the volume's virtual size. For a raw volume, this is the size of the file.
+  /// Returns the virtual size, which for a raw volume is the size of the file.
   func capacity() throws(LibvirtError) -> ByteCount {
     var info = virStorageVolInfo()
     try unsafe checked { unsafe clv_volume_info(pointer, &info, $0) }
@@ -140,14 +138,12 @@ struct VolumeHandle: ~Copyable {
     try unsafe checked { unsafe clv_volume_resize(pointer, UInt64(size.bytes), $0) }
   }
 
-  /// Deletes the volume. It is not an error if the volume does not exist.
   func delete() throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_volume_delete(pointer, $0) }
   }
 }
 
-/// Owns a libvirt byte stream (`virStreamPtr`). A stream that was not finished is aborted when the
-/// handle is destroyed.
+/// A libvirt byte stream (`virStreamPtr`), which is aborted if it is destroyed unfinished.
 @safe
 struct StreamHandle: ~Copyable {
   private let pointer: OpaquePointer
@@ -161,7 +157,7 @@ struct StreamHandle: ~Copyable {
     unsafe clv_stream_free(pointer)
   }
 
-  /// Passes the stream to a libvirt call that attaches it to an endpoint, such as a serial console.
+  /// Attaches the stream to an endpoint, such as a serial console, through a libvirt call.
   mutating func connect(
     _ call: (OpaquePointer, UnsafeMutablePointer<clv_error>) -> Int32
   ) throws(LibvirtError) {
@@ -206,11 +202,10 @@ struct StreamHandle: ~Copyable {
     return Int(count)
   }
 
-  /// Returns the next bytes, at most 64 KiB. Returns an empty array at the end of the stream.
+  /// Returns up to 64 KiB, or an empty array at the end of the stream.
   mutating func receive() throws(LibvirtError) -> [UInt8] { try receiveNow() ?? [] }
 
-  /// Returns the next bytes, at most 64 KiB, or an empty array at the end of the stream. Returns
-  /// nil if a nonblocking stream has no data yet.
+  /// Returns what ``receive()`` does, or nil if a nonblocking stream has no data yet.
   mutating func receiveNow() throws(LibvirtError) -> [UInt8]? {
     var error = clv_error()
     var count: Int32 = 0

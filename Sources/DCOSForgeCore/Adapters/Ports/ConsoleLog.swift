@@ -1,6 +1,6 @@
-/// Extracts readable text from a guest's serial console log.
+/// The readable text of a guest's serial console log.
 package enum ConsoleLog {
-  /// Returns the last nonblank lines, with escape sequences and control characters removed.
+  /// Returns the last nonblank lines, without escape sequences and control characters.
   package static func tail(of bytes: [UInt8], lines: Int) -> String {
     var plain: [UInt8] = []
     var rest = bytes[...]

@@ -1,6 +1,6 @@
-/// Represents an instant on the run's monotonic clock.
+/// An instant on the run's monotonic clock.
 package struct Moment: Hashable, Comparable, Sendable {
-  /// This duration is measured from the clock's own epoch.
+  /// The time since the clock's own epoch.
   package var sinceStart: Duration
 
   package init(sinceStart: Duration) { self.sinceStart = sinceStart }
@@ -16,20 +16,16 @@ package struct Moment: Hashable, Comparable, Sendable {
   }
 }
 
-/// Provides time and sleeping to a run. ``SystemClock`` is the real implementation, and
-/// `VirtualClock` is the simulated one.
+/// A run's source of time, which is real (``SystemClock``) or simulated (`VirtualClock`).
 package protocol ForgeClock: Sendable {
-  /// This is the current time on a monotonic clock.
   var now: Moment { get }
-  /// The calendar time is in milliseconds since 1970-01-01 00:00 UTC. It is meant for journals and
-  /// reports.
+  /// The calendar time in Unix milliseconds, for journals and reports.
   var wallMilliseconds: Int64 { get }
   /// Sleeps until `moment`. Throws `CancellationError` as soon as the task is canceled.
   func sleep(until moment: Moment) async throws
 }
 
 extension ForgeClock {
-  /// Sleeps for `duration`. Throws `CancellationError` as soon as the task is canceled.
   package func sleep(for duration: Duration) async throws {
     try await sleep(until: now.advanced(by: duration))
   }

@@ -1,14 +1,14 @@
 package import ForgeModel
 
-/// Contains the hypervisors of a cluster, keyed by their names in the cluster file.
+/// The hypervisors of a cluster, keyed by their names in the cluster file.
 package struct Hypervisors: Sendable {
-  /// The hypervisors' names are in the order of the cluster file.
+  /// The names, in the order of the cluster file.
   package let names: [String]
   private let byName: [String: any Hypervisor]
-  /// Maps each hypervisor that the run skips to the error from the attempt to reach it.
+  /// The hypervisors that the run skips, with the error from the attempt to reach each.
   package private(set) var excluded: [String: ForgeError] = [:]
 
-  /// Creates the collection for a cluster with a single hypervisor, whose name is the empty string.
+  /// Creates a collection of one hypervisor, whose name is the empty string.
   package init(_ only: any Hypervisor) { self.init([("", only)]) }
 
   package init(_ all: [(name: String, hypervisor: any Hypervisor)]) {
@@ -16,16 +16,14 @@ package struct Hypervisors: Sendable {
     byName = Dictionary(all.map { ($0.name, $0.hypervisor) }) { first, _ in first }
   }
 
-  /// Returns a copy in which calls to the `unreachable` hypervisors fail immediately with the given
-  /// errors. ``domains()`` skips those hypervisors.
+  /// Returns a copy in which calls to the `unreachable` hypervisors fail at once with their errors.
   package func excluding(_ unreachable: [String: ForgeError]) -> Hypervisors {
     var hypervisors = self
     hypervisors.excluded.merge(unreachable) { first, _ in first }
     return hypervisors
   }
 
-  /// Returns the hypervisor with this name. In a cluster with a single hypervisor, pass nil or the
-  /// empty string.
+  /// Returns the named hypervisor. For a cluster's only one, pass nil or the empty string.
   package func named(_ name: String?) throws(ForgeError) -> any Hypervisor {
     if let error = excluded[name ?? ""] { throw error }
     guard let hypervisor = byName[name ?? ""] else {
@@ -35,8 +33,7 @@ package struct Hypervisors: Sendable {
     return hypervisor
   }
 
-  /// Runs `body` concurrently on every hypervisor, and returns the results keyed by hypervisor
-  /// name.
+  /// Runs `body` concurrently on every hypervisor, and returns the results by name.
   package func onEach<Value: Sendable>(
     _ body: @escaping @Sendable (String, any Hypervisor) async throws(ForgeError) -> Value
   ) async -> [String: Result<Value, ForgeError>] {
@@ -54,8 +51,7 @@ package struct Hypervisors: Sendable {
     }
   }
 
-  /// Lists the domains of all hypervisors, each tagged with its hypervisor's name. Throws if a
-  /// hypervisor that is not excluded cannot be queried.
+  /// Lists the domains of all hypervisors that are not excluded, tagged with their names.
   package func domains() async throws(ForgeError) -> [DomainRecord] {
     let answers = await onEach { (name, hypervisor) async throws(ForgeError) in
       try await hypervisor.domains(as: name)
@@ -75,8 +71,7 @@ extension Hypervisor {
     try await domains(withDefinitions: false)
   }
 
-  /// Lists the domains, each tagged with `name`, which is this hypervisor's name in the cluster
-  /// file.
+  /// Lists the domains, tagged with this hypervisor's `name` in the cluster file.
   package func domains(as name: String, withDefinitions: Bool = false) async throws(ForgeError)
     -> [DomainRecord]
   {

@@ -1,11 +1,8 @@
 package import ForgeModel
 
-/// Blocks a run from starting new operations while the renewal of one of its leases is overdue.
-/// Fences are stored in a task-local value, so they apply to all hypervisor calls and node
-/// connections that are made under the lease.
+/// A barrier to new hypervisor calls and node connections while a lease's renewal is overdue.
 package struct LeaseFence: Sendable {
-  /// These block new operations while a lease renewal is overdue, one for each lease that the
-  /// current task holds.
+  /// The fences of the leases that the current task holds.
   @TaskLocal package static var all: [LeaseFence] = []
 
   private static let pollInterval = Duration.milliseconds(250)
@@ -18,8 +15,7 @@ package struct LeaseFence: Sendable {
     self.openUntil = openUntil
   }
 
-  /// Waits until no lease renewal is overdue. If a renewal stays overdue, the lease's holder
-  /// cancels the task, and this method throws.
+  /// Waits until no renewal is overdue. If one stays overdue, the lease's holder cancels the task.
   package static func pass() async throws(ForgeError) {
     while let closed = all.first(where: { $0.clock.now >= $0.openUntil() }) {
       do { try await closed.clock.sleep(for: pollInterval) } catch { throw .stopped }

@@ -2,9 +2,8 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// Opens SSH connections to nodes. `SSHShell` and `OpenSSHShell` are the real implementations, and
-/// `SimulatedShell` is the simulated one. The real and simulated shells pass the same contract
-/// tests.
+/// A source of SSH connections to nodes. `SSHShell`, `OpenSSHShell` and `SimulatedShell` pass the
+/// same contract tests.
 package protocol RemoteShell: Sendable {
   /// Opens a connection, and verifies that the node presents the expected host key.
   ///
@@ -19,32 +18,31 @@ package protocol RemoteShell: Sendable {
   ) async throws(ForgeError) -> any NodeConnection
 }
 
-/// Represents an open connection to a node. It is safe to use from many tasks, and their commands
-/// run concurrently. Once the connection has broken, every call throws an `unreachable` error with
-/// disposition `retry`, and the caller must open a new connection. If a call's task is canceled,
-/// the call immediately throws an `interrupted` error, and the remote process receives SIGHUP.
+/// An open connection to a node, on which many tasks can run commands concurrently.
+///
+/// Once it has broken, every call throws an `unreachable` error with disposition `retry`, and the
+/// caller must reconnect. A canceled call throws an `interrupted` error at once, and the remote
+/// process receives SIGHUP.
 package protocol NodeConnection: Sendable {
-  /// Runs a task on the node and collects its output. `output` is called from the calling task with
-  /// each chunk, in order, as it arrives. A command that is killed by a signal returns a result
-  /// instead of throwing. Throws a `timeout` error after `timeout`, and a `step` error if the
-  /// output exceeds ``NodeTask/outputLimit``. In both cases, the remote process receives SIGHUP.
+  /// Runs a task and collects its output, passing each chunk in order to `output` on the calling
+  /// task.
+  ///
+  /// A command that a signal kills returns a result. Exceeding `timeout` throws a `timeout` error,
+  /// and exceeding ``NodeTask/outputLimit`` a `step` error; both send SIGHUP to the remote process.
   func run(
     _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult
 
-  /// Runs a task on the node and passes its output to `output` without keeping it, so that memory
-  /// use stays bounded. This behaves like ``run(_:timeout:output:)``, except that a
-  /// ``NodeTask/shell(_:)`` task has no output limit. The node waits while `output` runs, and an
-  /// error from `output` ends the call. `input` becomes the task's standard input, which is
-  /// otherwise empty.
+  /// Runs a task like ``run(_:timeout:output:)``, but keeps no output and sets no output limit on a
+  /// ``NodeTask/shell(_:)`` task. The node waits while `output` runs, and an error from it ends the
+  /// call. Without `input`, standard input is empty.
   func stream(
     _ task: NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
   ) async throws(ForgeError) -> CommandResult.Status
 
-  /// Writes a file on the node atomically. The content goes to a temporary file, which is verified
-  /// by SHA-256 and then renamed. Missing parent directories are created. Throws a `step` error if
-  /// the node cannot write the file.
+  /// Writes a file and any missing parent directories. The file is verified by SHA-256 and replaced
+  /// atomically. Throws a `step` error if the node cannot write it.
   func upload(
     _ content: ByteSource, to path: String, mode: UInt16, timeout: Duration,
     progress: (@Sendable (Int64) -> Void)?
@@ -62,7 +60,7 @@ package protocol NodeConnection: Sendable {
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
   ) async throws(ForgeError) -> RemoteFile
 
-  /// Closes the connection. Any calls that are still running throw.
+  /// Closes the connection. Calls that are still running throw.
   func close() async
 }
 
@@ -73,8 +71,6 @@ extension NodeConnection {
     try await run(task, timeout: timeout, output: nil)
   }
 
-  /// Runs a task on the node with empty standard input, and passes its output to `output` as it
-  /// arrives.
   package func stream(
     _ task: NodeTask, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -82,8 +78,7 @@ extension NodeConnection {
     try await stream(task, input: nil, timeout: timeout, output: output)
   }
 
-  /// Reads a file of at most `limit` bytes. Throws a `step` error if the file is larger or is
-  /// missing.
+  /// Reads a file, or throws a `step` error if it is missing or exceeds `limit` bytes.
   package func download(
     _ path: String, limit: Int, timeout: Duration
   ) async throws(ForgeError) -> [UInt8] {
@@ -101,8 +96,7 @@ extension NodeConnection {
 }
 
 extension ForgeError {
-  /// Returns the error for a command that was terminated because it printed more than `limit`
-  /// bytes.
+  /// Returns the error for a command that was terminated for printing more than `limit` bytes.
   package static func tooMuchOutput(_ limit: Int, on node: NodeName) -> ForgeError {
     ForgeError(
       .step, "a command printed more than \(limit >> 10) KiB", on: node.description,
@@ -111,10 +105,10 @@ extension ForgeError {
   }
 }
 
-/// Provides the standard input of a remote command.
+/// The standard input of a remote command.
 package struct CommandInput: Sendable {
   package var content: ByteSource
-  /// This closure receives the number of bytes sent so far.
+  /// A closure that receives the number of bytes sent so far.
   package var progress: (@Sendable (Int64) -> Void)?
 
   package init(_ content: ByteSource, progress: (@Sendable (Int64) -> Void)? = nil) {
@@ -123,10 +117,9 @@ package struct CommandInput: Sendable {
   }
 }
 
-/// Describes a regular file on a node.
+/// A regular file on a node.
 package struct RemoteFile: Hashable, Sendable {
-  /// This is the size in bytes that `stat` reports. It is 0 for files in `/proc`, even though they
-  /// have contents.
+  /// The size in bytes that `stat` reports, which is 0 for files in `/proc` despite their contents.
   package var size: Int64
   package var mode: UInt16
 

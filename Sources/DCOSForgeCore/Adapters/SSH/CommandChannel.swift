@@ -2,24 +2,21 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// Runs command lines on a node, wrapped in the start and end markers of `RemoteCommand`. Node
-/// tasks and file transfers are built on this protocol.
+/// A connection that runs command lines between the start and end markers of `RemoteCommand`.
 protocol CommandChannel: NodeConnection {
   typealias OutputHandler = @Sendable (OutputChunk) async throws(ForgeError) -> Void
 
   var endpoint: NodeEndpoint { get }
 
-  /// Runs a command to completion. If `output` throws, the command is terminated and the error is
-  /// rethrown.
+  /// Runs a command to completion, or terminates it and rethrows if `output` throws.
   func perform(
     _ request: CommandRequest, input: InputReader?, output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome
 }
 
 extension CommandChannel {
-  /// Runs a task on the node and collects its output. The script is sent on standard input, so that
-  /// it never appears in a process list. Tasks other than ``NodeTask/shell(_:)`` run in bash as
-  /// root, through `sudo -n` if the login user is not root.
+  /// Runs a task whose script goes to standard input, so that it never appears in a process list.
+  /// Tasks other than ``NodeTask/shell(_:)`` run in bash as root.
   package func run(
     _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult {
@@ -28,7 +25,6 @@ extension CommandChannel {
         task, collectsOutput: true, limit: task.outputLimit, timeout: timeout, output: output))
   }
 
-  /// Runs a task on the node and passes its output to `output` without keeping it.
   package func stream(
     _ task: NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -74,8 +70,8 @@ extension CommandChannel {
 }
 
 extension NodeEndpoint {
-  /// Returns the prefix that makes a command run as root. With the operator's own SSH login, the
-  /// user name is not known locally, so the prefix makes the decision on the node.
+  /// The prefix that makes a command run as root. With the operator's own login, the user name is
+  /// not known locally, so the prefix decides on the node.
   package var sudo: String {
     guard login == nil else { return #"$([ "${USER-}" = root ] || echo sudo -n) "# }
     return user == "root" ? "" : "sudo -n "
@@ -83,7 +79,7 @@ extension NodeEndpoint {
 }
 
 extension RemoteCommand.Interpreter {
-  /// This is true if the interpreter runs as root, in which case killing it also requires root.
+  /// Whether the interpreter runs as root, so that killing it also requires root.
   var isPrivileged: Bool {
     if case .rootBash = self { true } else { false }
   }

@@ -2,15 +2,13 @@ import CSSH2
 import ForgeSupport
 import Synchronization
 
-/// Provides a serial executor that runs on a single thread and sleeps in epoll. All of the owning
-/// actor's code runs on this thread, so the compiler guarantees that no other thread enters the
-/// actor's libssh2 sessions. The thread exits after `stop()` is called.
+/// A serial executor on one thread that sleeps in epoll. All of the owning actor's code runs there,
+/// so the compiler guarantees that no other thread enters its libssh2 sessions.
 final class EventLoop: SerialExecutor {
-  /// Handles the sockets that became ready, and returns the latest time at which it must be called
-  /// again.
+  /// A function that handles the ready sockets, and returns when it must be called again.
   typealias Handler = @Sendable (_ ready: [UInt64]) -> Wake
 
-  /// Specifies when the loop must wake up, even if no socket becomes ready.
+  /// The time at which the loop must wake up, even if no socket becomes ready.
   enum Wake: Sendable {
     case now
     case at(ContinuousClock.Instant)

@@ -3,36 +3,30 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// Contains the shell scripts that run on the node during a file transfer.
+/// The shell scripts that run on the node during a file transfer.
 private enum Transfer {
   enum ExitCode {
     static let damaged: Int32 = 93
-    /// The file transfer script on the node exits with this code if the path is a directory.
     static let directory: Int32 = 94
   }
 
-  /// During an upload, the node may print at most this many bytes. Normally it prints no more than
-  /// one tool's error line.
+  /// The limit on an upload's output, in bytes. Normally there is at most one error line.
   static let outputLimit = 64 << 10
 
-  /// This script writes a file atomically, and creates any missing parent directories.
+  /// A script that writes a file atomically, and creates any missing parent directories.
   ///
   /// Its arguments are the path, the size and the mode. Its input is the content, followed by the
   /// content's SHA-256 and a newline. `head -c` consumes exactly the content, so that the checksum
   /// can follow it and the sender reads the content only once.
   ///
-  /// A symbolic link is preserved and its target is replaced, as with `cp`. The `-f` test makes the
-  /// kernel follow the link, and the kernel refuses a link that another user has placed in a
-  /// world-writable directory.
+  /// A symbolic link's target is replaced, as with `cp`. The `-f` test makes the kernel follow the
+  /// link, and it refuses one that another user has placed in a world-writable directory.
   ///
-  /// A SIGHUP at any time removes the temporary file, for these reasons:
-  ///
-  /// - The temporary name is known before the file exists.
-  /// - `head` runs in the background, because a signal interrupts `wait` but not a foreground
-  ///   program, and a shell loses a signal that arrives between `fork` and `exec`.
-  /// - `head` writes to an open descriptor, so it cannot recreate the file.
-  /// - Both traps remove the file, because a signal that arrives while the shell is exiting skips
-  ///   the `EXIT` trap.
+  /// A SIGHUP at any time removes the temporary file, whose name is known before it exists. `head`
+  /// runs in the background, because a signal interrupts `wait` but not a foreground program, and a
+  /// shell loses a signal that arrives between `fork` and `exec`. It writes to an open descriptor,
+  /// so it cannot recreate the file. Both traps remove the file, because a signal that arrives
+  /// while the shell is exiting skips the `EXIT` trap.
   static let receive = """
     p=$1
     refuse() { echo "$1" >&2; exit 1; }
@@ -64,10 +58,11 @@ private enum Transfer {
     sync -- "$d" 2>/dev/null || sync
     """
 
-  /// This script sends a regular file, whose path is its only argument. It prints a line with the
-  /// size and mode and then the content to standard output, and the SHA-256 to standard error. A
-  /// growing file is read only up to its initial size. A file that reports no size, such as one in
-  /// `/proc`, may differ between two reads, so it is sent without a checksum.
+  /// A script that sends the regular file named by its argument.
+  ///
+  /// It prints a line with the size and mode and then the content to standard output, and the
+  /// SHA-256 to standard error. A growing file is read only up to its initial size. A file that
+  /// reports no size, as in `/proc`, may differ between two reads, so it has no checksum.
   static let send = """
     [ ! -d "$1" ] || { echo "it is a directory" >&2; exit \(ExitCode.directory); }
     about=$(stat -L -c '%s %a' -- "$1") || exit 1
@@ -86,15 +81,10 @@ extension CommandChannel {
       + (try ShellCommand.line(["sh", "-c", script, "sh"] + words))
   }
 
-  /// Writes a file on the node atomically.
+  /// Writes a file on the node atomically, and creates missing directories with mode 0755.
   ///
-  /// The content is read in chunks and goes to a temporary file in the same directory, which is
-  /// verified by SHA-256, synced and renamed. Missing directories are created with mode 0755.
-  /// `progress` receives the number of bytes sent so far.
-  ///
-  /// Throws a `configuration` error if the local file cannot be read, and a `step` error with the
-  /// node's message if the remote file cannot be written. The disposition is `retry` if the content
-  /// arrived corrupted.
+  /// Throws a `configuration` error if the local file cannot be read, and a `step` error if the
+  /// remote one cannot be written. The disposition is `retry` if the content arrived corrupted.
   package func upload(
     _ content: ByteSource, to path: String, mode: UInt16, timeout: Duration,
     progress: (@Sendable (Int64) -> Void)?
@@ -114,9 +104,7 @@ extension CommandChannel {
       code: outcome.status == .exited(Transfer.ExitCode.directory) ? .isDirectory : nil)
   }
 
-  /// Reads a regular file from the node in chunks, and verifies its SHA-256 at the end. Throws a
-  /// `step` error with the node's message if the file cannot be read. Also throws as soon as the
-  /// node sends more than the size that it announced.
+  /// Reads a regular file in chunks. Throws as soon as the node sends more than it announced.
   package func download(
     _ path: String, timeout: Duration,
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
@@ -156,18 +144,17 @@ extension CommandChannel {
   }
 }
 
-/// Parses the output that a node sends during ``CommandChannel/download(_:timeout:receive:)``.
+/// A parser of the node's output during ``CommandChannel/download(_:timeout:receive:)``.
 struct IncomingFile: ~Copyable {
-  /// This error is thrown when the node's output is malformed or too large.
+  /// An error for output that is malformed or too large.
   struct Refusal: Error {
     var reason: String
   }
 
   private static let standardErrorLimit = 4096
-  /// The header line, which contains only the file's size, its mode and a newline, may have at most
-  /// this many bytes.
+  /// The limit on the header line with the file's size and mode, in bytes.
   private static let headLimit = 64
-  /// This byte limit applies to a file that reports a size of 0, as files in `/proc` and `/sys` do.
+  /// The byte limit for a file that reports a size of 0, as those in `/proc` and `/sys` do.
   static let unsizedLimit: Int64 = 16 << 20
 
   private(set) var file: RemoteFile?
@@ -176,14 +163,12 @@ struct IncomingFile: ~Copyable {
   private var hash = SHA256()
   private var count: Int64 = 0
 
-  /// Returns the end of the node's standard error. After a successful transfer, this is the file's
-  /// checksum.
+  /// The end of standard error, which after a successful transfer is the file's checksum.
   var said: String { SSHErrors.oneLine(String(decoding: errors, as: UTF8.self)) }
-  /// Returns the SHA-256 of the content received so far.
+  /// The SHA-256 of the content received so far.
   var sum: String { SHA256Sum(hash).description }
 
-  /// Consumes a chunk of output. Returns the file's attributes and the content in the chunk, or nil
-  /// if the chunk contains no file content.
+  /// Consumes a chunk, and returns the file's attributes with any content that the chunk has.
   mutating func take(_ chunk: OutputChunk) throws(Refusal) -> (RemoteFile, [UInt8])? {
     switch chunk {
     case .standardError(let bytes):
@@ -227,7 +212,7 @@ struct IncomingFile: ~Copyable {
 }
 
 extension SSHErrors {
-  /// Joins the last three lines of the text into a single line.
+  /// Joins the last three lines of the text.
   static func oneLine(_ text: String) -> String {
     text.split(whereSeparator: \.isNewline).suffix(3).joined(separator: " / ")
   }

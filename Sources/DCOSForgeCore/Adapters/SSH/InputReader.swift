@@ -2,12 +2,12 @@ import ForgeModel
 import ForgeSupport
 import SystemPackage
 
-/// Reads the data for a remote command's standard input, one chunk at a time.
+/// A reader of a remote command's standard input, one chunk at a time.
 final class InputReader {
-  /// Specifies what a remote command receives on its standard input after the actual content.
+  /// The data that follows the content.
   enum Trailer {
     case none
-    /// The input is followed by its SHA-256 in hexadecimal and a newline.
+    /// The content's SHA-256 in hexadecimal, and a newline.
     case checksum
   }
 
@@ -21,7 +21,6 @@ final class InputReader {
   private var position: Int64 = 0
   private var hash = SHA256()
 
-  /// Creates a reader that yields the bytes of `head` first, and then those of `source`.
   init(
     _ source: ByteSource, after head: [UInt8] = [], trailer: Trailer = .none,
     progress: (@Sendable (Int64) -> Void)? = nil
@@ -34,8 +33,8 @@ final class InputReader {
 
   deinit { try? file?.close() }
 
-  /// Returns the next chunk. Throws a `configuration` error if the file cannot be read, or if it
-  /// does not have the expected size or checksum. In that case, the checksum trailer is never sent.
+  /// Returns the next chunk. If the file is unreadable or has the wrong size or checksum, this
+  /// throws, and the trailer is never sent.
   func next() throws(ForgeError) -> InputChunk {
     var chunk = try read()
     position += Int64(chunk.count)

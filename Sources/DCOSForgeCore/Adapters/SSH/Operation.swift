@@ -1,34 +1,30 @@
 import ForgeModel
 import ForgePorts
 
-/// Describes a command to run over one SSH channel.
+/// A command to run over one SSH channel.
 struct CommandRequest: Sendable {
-  /// This is the command line to run, already wrapped in the shell code that prints its start and
-  /// end markers.
+  /// The command line, including the shell code that prints its start and end markers.
   var line: [UInt8]
-  /// This random string identifies the command's start and end markers in its output.
+  /// The random string that identifies the markers in the output.
   var nonce: String
-  /// If this is false, the command's standard input is empty.
   var hasInput = false
-  /// If this is true, all output is kept and returned in the outcome.
+  /// Whether all output is returned in the outcome.
   var collectsOutput = true
-  /// If this is true, error messages quote the end of the command's output, even if
-  /// `collectsOutput` is false.
+  /// Whether errors quote the end of the output, even if it is not collected.
   var includesTailInErrors = false
-  /// If this is true, output is passed to the caller in chunks as it arrives.
+  /// Whether output is passed to the caller as it arrives.
   var streams = false
-  /// The command is terminated if it prints more than this many bytes. Nil means no limit. In
-  /// collected output, an invalid UTF-8 byte counts as three bytes, because it becomes U+FFFD.
+  /// The most bytes that the command may print before it is terminated, or nil for no limit. In
+  /// collected output, an invalid UTF-8 byte counts as three, because it becomes U+FFFD.
   var limit: Int?
-  /// This is true if killing the command requires `sudo`.
+  /// Whether killing the command requires `sudo`.
   var isPrivileged = false
-  /// This is true for an internal command, such as one that sends SIGHUP to another command. An
-  /// internal command must not wait behind other commands.
+  /// Whether the command is internal, such as one that sends SIGHUP, and must not wait behind
+  /// others.
   var isControl = false
   var timeout: Duration
 }
 
-/// Contains a finished command's exit status and its collected output.
 struct CommandOutcome: Sendable {
   var status: CommandResult.Status
   var standardOutput: [UInt8]
@@ -36,41 +32,36 @@ struct CommandOutcome: Sendable {
   var delay = CommandResult.Delay()
 }
 
-/// Contains a chunk of a command's standard input. An empty chunk with `isLast` set marks the end
-/// of the input.
+/// A chunk of a command's standard input.
 struct InputChunk: Sendable {
   var bytes: [UInt8]
   var isLast: Bool
 }
 
-/// Tells the caller of a running command that output has arrived, that more input is needed, or
-/// that the command has finished.
 enum OperationEvent: Sendable {
   case output([OutputChunk])
   case needsInput
   case finished(Result<CommandOutcome, ForgeError>)
 }
 
-/// Tracks one command on an SSH connection. ``Session`` drives it, and it is used only on the
-/// reactor's thread.
+/// A command on an SSH connection, which ``Session`` drives on the reactor's thread only.
 final class Operation {
   enum Phase {
     case queued, requesting, running, closing, done
   }
 
-  /// The channel is not read while this many bytes of output are waiting for the caller.
+  /// The number of output bytes waiting for the caller at which reading pauses.
   static let pendingLimit = 256 * 1024
-  /// No more input is sent while this many bytes are waiting to be written to the socket.
+  /// The number of bytes waiting for the socket at which sending input pauses.
   static let unsentLimit = 256 * 1024
   static let readSize = 32 * 1024
-  /// Each step reads a stream at most this many times, so that other sessions get their turn.
+  /// The most reads of a stream per step, so that other sessions get their turn.
   private static let readsPerStep = 16
-  /// After SIGHUP is sent to a command, its output is still read for this long, unless its streams
-  /// end earlier. Bash prints a message when a child receives SIGHUP. If the stream were already
-  /// closed, that write would kill bash before its traps had run.
+  /// The longest time for which output is still read after SIGHUP. Bash prints a message when a
+  /// child receives SIGHUP; on a closed stream, that write would kill bash before its traps had
+  /// run.
   static let hangUpGracePeriod: Duration = .seconds(2)
-  /// A command that is terminated for printing too much gets only this long to run its traps after
-  /// SIGHUP.
+  /// The time for traps to run after SIGHUP, for a command that printed too much.
   private static let floodGracePeriod: Duration = .milliseconds(200)
 
   let id: UInt64
@@ -87,23 +78,22 @@ final class Operation {
   private var errors: FrameReader
   private var standardOutput: [UInt8] = []
   private var standardError: [UInt8] = []
-  /// Contains the last bytes of output for error messages, even if the output is not collected.
+  /// The last bytes of output for error messages, even if the output is not collected.
   private var recent: [UInt8] = []
   private var pending: [OutputChunk] = []
   private var pendingCount = 0
-  /// Counts the output bytes toward the request's `limit`.
+  /// The output bytes that count toward the request's `limit`.
   private var received = 0
   private var waiter: CheckedContinuation<OperationEvent, Never>?
   private var outcome: Result<CommandOutcome, ForgeError>?
   private let signalGrace: Duration
   private var signal: (name: String, reportAt: ContinuousClock.Instant)?
 
-  /// This is true once the caller has received the outcome, after which the operation may be
-  /// discarded.
+  /// Whether the caller has the outcome, so that the operation may be discarded.
   private(set) var isDelivered: Bool
-  /// This is true if the caller has stopped waiting, although the command may still be running.
+  /// Whether the caller has stopped waiting, although the command may still be running.
   private(set) var isAbandoned = false
-  /// This is the time at which SIGHUP was sent to the remote command, or nil if none has been sent.
+  /// The time at which the command was sent SIGHUP.
   var hungUpAt: ContinuousClock.Instant?
   private var gracePeriod = hangUpGracePeriod
 
@@ -122,15 +112,14 @@ final class Operation {
     self.errors = FrameReader(nonce: request.nonce)
   }
 
-  /// This is the remote command's process group ID, or nil until its start marker has arrived in
-  /// the output.
+  /// The command's process group ID, or nil until its start marker has arrived.
   var processGroup: Int32? { output.processID ?? errors.processID }
-  /// This is true while reading is paused until the caller fetches the pending output.
+  /// Whether reading waits for the caller to fetch the pending output.
   var isPaused: Bool {
     phase == .running && !isAbandoned && pendingCount >= Self.pendingLimit
   }
   var hasOutcome: Bool { outcome != nil }
-  /// Returns the next time at which the operation needs attention, even if no data arrives.
+  /// The next time at which the operation needs attention, even if no data arrives.
   var nextDeadline: ContinuousClock.Instant? {
     if outcome == nil {
       return isPaused ? deadline : min(deadline, signal?.reportAt ?? deadline)
@@ -140,20 +129,17 @@ final class Operation {
 
   // MARK: The caller's side
 
-  /// Queues the next chunk of standard input.
   func supply(_ chunk: InputChunk) {
     guard !isAbandoned else { return }
     input = chunk.bytes[...]
     inputIsComplete = chunk.isLast
   }
 
-  /// Resumes the continuation as soon as the next event is available.
   func wait(_ continuation: CheckedContinuation<OperationEvent, Never>) {
     waiter = continuation
     deliverNextEvent()
   }
 
-  /// Resumes the waiting caller if there is output, an outcome, or a need for more input.
   func deliverNextEvent() {
     guard let waiter else { return }
     let event: OperationEvent
@@ -193,7 +179,7 @@ final class Operation {
 
   private static let tailLength = 400
 
-  /// Returns the last lines of output, for use in error messages.
+  /// The last lines of output, for error messages.
   var tail: String {
     let kept = standardError.isEmpty ? standardOutput : standardError
     let bytes = request.includesTailInErrors ? recent : kept
@@ -203,7 +189,7 @@ final class Operation {
 
   // MARK: The channel's side
 
-  /// Sends pending input and reads available output. Returns true if any progress was made.
+  /// Sends pending input, reads available output, and returns whether it made progress.
   func step(_ transport: borrowing Transport, now: ContinuousClock.Instant) throws(SSHLibraryError)
     -> Bool
   {
@@ -281,8 +267,7 @@ final class Operation {
     }
   }
 
-  /// Detects a command that ended without printing its end markers, because a signal killed the
-  /// shell or no shell ran at all.
+  /// Detects an end without markers, when a signal killed the shell or no shell ran at all.
   private func checkEnd(
     _ transport: borrowing Transport, _ channel: ChannelHandle, now: ContinuousClock.Instant
   ) throws(SSHLibraryError) {

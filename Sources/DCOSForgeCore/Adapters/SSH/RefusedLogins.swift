@@ -1,8 +1,8 @@
 import ForgeModel
 import ForgeSupport
 
-/// Remembers refused logins, and repeats the error for a while without connecting. This prevents
-/// polling from making sshd block the workstation's address (see ``SSHPenalty``).
+/// A record of refused logins, whose errors are repeated for a while without connecting, so that
+/// polling does not make sshd block the workstation (see ``SSHPenalty``).
 final class RefusedLogins: Sendable {
   private enum Target: Hashable {
     case node(place: String, user: String, login: OperatorLogin?)
@@ -18,14 +18,13 @@ final class RefusedLogins: Sendable {
     let error: @Sendable (NodeEndpoint) -> ForgeError
   }
 
-  /// Other logins wait at most this long for the first login through a jump host, because that
-  /// login's node may be down.
+  /// The longest wait for the first login through a jump host, whose node may be down.
   private let headStart: Duration
-  /// A refusal is remembered for this long.
+  /// The time for which a refusal is remembered.
   private let pause: Duration
 
   private let refusals = Locked<[Target: Refusal]>([:])
-  /// Maps each jump host to the time at which other logins may follow the first one.
+  /// The time at which other logins may follow the first one, by jump host.
   private let openings = Locked<[String: ContinuousClock.Instant]>([:])
 
   init(headStart: Duration = .seconds(5), pause: Duration = SSHPenalty.pause) {
@@ -33,8 +32,8 @@ final class RefusedLogins: Sendable {
     self.pause = pause
   }
 
-  /// Waits until an SSH login to the node may be attempted. If the node or its jump host has
-  /// recently refused a login, throws that error again instead.
+  /// Waits until a login may be attempted, or rethrows a recent refusal by the node or its jump
+  /// host.
   func admit(_ endpoint: NodeEndpoint) async throws(ForgeError) {
     let jumpHost = endpoint.login?.jumpHost
     let targets = [Target(endpoint)] + (jumpHost.map { [Target.jumpHost($0)] } ?? [])
@@ -55,8 +54,7 @@ final class RefusedLogins: Sendable {
     }
   }
 
-  /// Records the result of an SSH login to a node, so that a refused login is not retried for a
-  /// while. `error` is nil if the login succeeded. If the node's jump host refused, use
+  /// Records the result of a login; `error` is nil on success. If the jump host refused, use
   /// ``noteJumpHost(of:said:)`` instead.
   func note(_ endpoint: NodeEndpoint, error: ForgeError? = nil) {
     if let jumpHost = endpoint.login?.jumpHost { openings.withLock { $0[jumpHost] = .now } }
@@ -65,7 +63,7 @@ final class RefusedLogins: Sendable {
     refusals.withLock { $0[Target(endpoint)] = refusal }
   }
 
-  /// Records that the login to a jump host failed. `said` is the error output of `ssh`.
+  /// Records a failed login to a jump host, with the error output of `ssh`.
   func noteJumpHost(of endpoint: NodeEndpoint, said: String) {
     let jumpHost = endpoint.login?.jumpHost
     // The refusal is remembered for twice as long, because finding its cause took a second failed

@@ -2,10 +2,9 @@ import CSSH2
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Builds the command lines that are sent to a node's login shell, which must be POSIX-compatible.
+/// The command lines for a node's login shell, which must be POSIX-compatible.
 package enum RemoteCommand {
-  /// A command line may have at most this many bytes, because Linux limits a single argument to
-  /// 131072 bytes.
+  /// The most bytes in a command line. Linux limits a single argument to 131072 bytes.
   static let lengthLimit = 120_000
 
   /// Wraps a command so that it prints a start marker and an end marker on both standard output and
@@ -33,17 +32,16 @@ package enum RemoteCommand {
     return line
   }
 
-  /// Specifies the shell that runs a script.
   enum Interpreter {
     case loginShell
-    /// The script runs in `bash` as root. `sudo` is the command prefix that gains root on the node.
+    /// Bash as root. `sudo` is the command prefix that gains root on the node.
     case rootBash(sudo: String)
   }
 
-  /// Returns a command that reads a script from standard input and runs it, together with the input
-  /// to send. If `passesRemainingInput` is true, the script can read any input that follows.
-  /// Otherwise, its standard input is `/dev/null`. `head -c` consumes exactly the script, and the
-  /// nonce must follow it. A truncated script is therefore never run.
+  /// Returns a command that runs a script from standard input, and the input to send.
+  ///
+  /// The script's own input is `/dev/null` unless `passesRemainingInput` is true. The nonce must
+  /// follow the script, so a truncated script is never run.
   static func scriptRunner(
     _ script: String, _ interpreter: Interpreter, nonce: String, passesRemainingInput: Bool = false
   ) throws(ForgeError) -> (command: String, input: [UInt8]) {
@@ -66,9 +64,8 @@ package enum RemoteCommand {
     return (command, Array("\(script)\(isLine ? "\n" : "")\(nonce)\n".utf8))
   }
 
-  /// Returns a command line that terminates an abandoned command's process group. It sends SIGHUP,
-  /// then SIGTERM after 1 second, and SIGKILL after 5 seconds. The signals are spaced out so that a
-  /// script can clean up in its trap.
+  /// Returns a command line that sends a process group SIGHUP, SIGTERM after 1 second, and SIGKILL
+  /// after 5 seconds. The pauses let a script clean up in its trap.
   static func hangUp(group: Int32, sudo: String) throws(ForgeError) -> String {
     let text =
       "kill -s HUP -- -\(group);kill -s CONT -- -\(group);"
@@ -85,22 +82,20 @@ package enum RemoteCommand {
     }.joined()
   }
 
-  /// Maps Linux signal numbers to their names.
+  /// The names of Linux's signal numbers.
   private static let signals: [Int32: String] = [
     1: "HUP", 2: "INT", 3: "QUIT", 4: "ILL", 5: "TRAP", 6: "ABRT", 7: "BUS", 8: "FPE", 9: "KILL",
     10: "USR1", 11: "SEGV", 12: "USR2", 13: "PIPE", 14: "ALRM", 15: "TERM", 24: "XCPU", 25: "XFSZ",
     31: "SYS",
   ]
 
-  /// Interprets a shell's exit status. Shells report a command that was killed by a signal as 128
-  /// plus the signal number.
+  /// Interprets a shell's exit status, which after a signal is 128 plus the signal's number.
   static func status(_ number: Int32) -> CommandResult.Status {
     signals[number - 128].map { .signalled($0) } ?? .exited(number)
   }
 }
 
-/// Extracts a remote command's output from one SSH stream, by stripping the start and end markers
-/// that ``RemoteCommand/framed(_:nonce:)`` adds.
+/// A reader that strips the markers of ``RemoteCommand/framed(_:nonce:)`` from one stream.
 package struct FrameReader {
   private enum State {
     case beforeHead, body, ended
@@ -109,14 +104,12 @@ package struct FrameReader {
   private let marker: [UInt8]
   private var state = State.beforeHead
   private var held: [UInt8] = []
-  /// Contains up to 2 KiB of what the remote shell printed before the command started. This comes
-  /// from the shell's startup files, or explains why the command never started.
+  /// Up to 2 KiB of output from before the start marker. It comes from the shell's startup files,
+  /// or explains why the command never started.
   private(set) var noise: [UInt8] = []
-  /// This is the remote shell's process ID, which it prints in the marker that precedes the
-  /// command's output.
+  /// The remote shell's process ID, from the start marker.
   private(set) var processID: Int32?
-  /// This is the remote command's exit status, or nil until the marker that ends its output has
-  /// arrived.
+  /// The command's exit status, from the end marker.
   private(set) var status: Int32?
 
   private static let noiseLimit = 2048
@@ -124,15 +117,12 @@ package struct FrameReader {
 
   init(nonce: String) { self.marker = [0x1E] + Array(nonce.utf8) + [0x20] }
 
-  /// This is true once the marker that precedes the remote command's output has arrived, even if
-  /// the process ID in it is invalid.
+  /// Whether the start marker has arrived, even if its process ID is invalid.
   var hasBegun: Bool { state != .beforeHead }
 
-  /// This is true once the marker that ends the remote command's output has arrived.
   var hasEnded: Bool { state == .ended }
 
-  /// Consumes the next bytes of an SSH output stream, and returns those that the remote command
-  /// printed, without the markers that delimit its output.
+  /// Consumes the next bytes of the stream, and returns those that the command printed.
   mutating func feed(_ bytes: [UInt8]) -> [UInt8] {
     if state == .ended { return [] }
     var rest = held.isEmpty ? bytes[...] : (held + bytes)[...]
@@ -183,8 +173,7 @@ package struct FrameReader {
     }
   }
 
-  /// Returns the index at which `bytes` ends with a prefix of the marker that delimits a remote
-  /// command's output, or `endIndex` if it does not.
+  /// Returns the index of a partial marker at the end of `bytes`, or else `endIndex`.
   private func startOfPossibleMarker(in bytes: ArraySlice<UInt8>) -> Int {
     let tail = bytes.suffix(marker.count - 1)
     guard let start = tail.lastIndex(of: marker[0]), marker.starts(with: tail[start...]) else {

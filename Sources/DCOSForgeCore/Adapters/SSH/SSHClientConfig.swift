@@ -1,16 +1,13 @@
 package import ForgeModel
 
-/// Generates the OpenSSH options for connecting to the nodes. They select the cluster's key and the
-/// expected host keys, and exclude the workstation's other keys.
+/// The OpenSSH options for connecting to the nodes with only the cluster's key and host keys.
 package struct SSHClientConfig: Sendable {
   private let spec: ClusterSpec
-  /// This is the path of the private key for logging in. It and `knownHosts` are already quoted for
-  /// ssh_config.
+  /// The path of the private key. Like `knownHosts`, it is already quoted for ssh_config.
   private let userKey: String
   private let knownHosts: String
 
-  /// Both paths must be absolute. Throws a `configuration` error if a path cannot be expressed in
-  /// ssh_config.
+  /// Creates the options from absolute paths. Throws if ssh_config cannot express one of them.
   package init(
     _ spec: ClusterSpec, userKeyPath: String, knownHostsPath: String
   ) throws(ForgeError) {
@@ -38,7 +35,6 @@ package struct SSHClientConfig: Sendable {
     return "\"\(text)\""
   }
 
-  /// Returns the ssh_config options for one node, in output order.
   private func options(_ node: NodeSpec) -> [(key: String, value: String)] {
     if let login = node.existing?.login {
       let settings: [(String, String?)] = [
@@ -59,8 +55,7 @@ package struct SSHClientConfig: Sendable {
     ] + (spec.jumpHost.map { [("ProxyCommand", Self.proxyCommand(through: $0))] } ?? [])
   }
 
-  /// Returns a ProxyCommand that connects through the hypervisor. ssh replaces `%h` and `%p` with
-  /// the node's address and port.
+  /// Returns a ProxyCommand through the hypervisor. ssh fills in the node's `%h` and `%p`.
   private static func proxyCommand(through host: HypervisorHost) -> String {
     let words = (host.options + ["--", host.destination]).map { word in
       "'" + word.replacing("'", with: "'\\''").replacing("%", with: "%%") + "'"
@@ -68,9 +63,7 @@ package struct SSHClientConfig: Sendable {
     return "ssh -W %h:%p " + words.joined(separator: " ")
   }
 
-  /// Returns an ssh_config with one block per node, which matches the node's name, fully qualified
-  /// name and address. No block matches any other host, so the text can be included in the
-  /// operator's own configuration.
+  /// Returns an ssh_config that matches only these nodes, so that another one can include it.
   package func text(for nodes: [NodeSpec]) -> String {
     let blocks = nodes.map { node in
       (["Host \(node.name) \(node.name).\(spec.domain) \(node.address)"]
@@ -80,8 +73,7 @@ package struct SSHClientConfig: Sendable {
       + blocks.joined(separator: "\n")
   }
 
-  /// Returns the argument vector that runs `ssh` to one node. `command` must already be quoted for
-  /// the node's shell.
+  /// Returns the arguments that run `ssh`. `command` must already be quoted for the node's shell.
   package func arguments(for node: NodeSpec, command: String?) -> [String] {
     if let login = node.existing?.login {
       return ["ssh"] + login.arguments + (command.map { [$0] } ?? [])

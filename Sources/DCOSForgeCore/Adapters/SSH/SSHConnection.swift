@@ -2,7 +2,7 @@ package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePorts
 
-/// Represents an open libssh2 connection to a node.
+/// An open libssh2 connection to a node.
 package final class SSHConnection: CommandChannel {
   package let endpoint: NodeEndpoint
   private let reactor: SSHReactor
@@ -21,22 +21,16 @@ package final class SSHConnection: CommandChannel {
     Task { await reactor.forget(session) }
   }
 
-  /// Closes the connection. Any calls that are still running throw. Before the connection closes,
-  /// commands whose callers have stopped waiting receive SIGHUP, and get at most two seconds to
-  /// exit.
+  /// Closes the connection, after giving abandoned commands two seconds to exit on SIGHUP.
   package func close() async {
     await reactor.waitForAbandonedCommands(session)
     await reactor.close(session)
   }
 
-  /// Runs a command line in the node's login shell.
+  /// Runs a command line of at most ``RemoteCommand/lengthLimit`` quoted bytes in the login shell.
   ///
-  /// If `input` is nil, standard input is empty. `output` is called from the calling task with each
-  /// chunk as it arrives. While it runs, at most 256 KiB more is read from the node. If
-  /// `collectsOutput` is false, the result contains no output, and memory use stays bounded.
-  ///
-  /// Throws a `configuration` error if the quoted command line exceeds
-  /// ``RemoteCommand/lengthLimit``.
+  /// `output` is called from the calling task, and while it runs, at most 256 KiB more is read.
+  /// Without `input`, standard input is empty. Without `collectsOutput`, memory use stays bounded.
   package func execute(
     _ command: String, input: ByteSource? = nil, timeout: Duration, collectsOutput: Bool = true,
     output: (@Sendable (OutputChunk) -> Void)? = nil

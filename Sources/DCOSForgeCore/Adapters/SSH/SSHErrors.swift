@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeSupport
 import Glibc
 
-/// Creates all errors of the SSH layer, so that their wording stays consistent.
+/// The errors of the SSH layer, in one place so that their wording stays consistent.
 package enum SSHErrors {
   static func unreachable(
     _ node: NodeName, _ summary: String, observed: String = "", fix: String = "", note: String = "",
@@ -80,8 +80,7 @@ package enum SSHErrors {
       observed: "received: \(SSHPenalty.notice)", fix: SSHPenalty.advice, code: .sshThrottled)
   }
 
-  /// Returns the error for a failed key exchange. `head` contains the first bytes that the server
-  /// sent, which are used to explain the failure.
+  /// Returns the error for a failed key exchange, explained by the server's first bytes in `head`.
   static func handshakeFailed(
     _ endpoint: NodeEndpoint, _ fault: SSHLibraryError, head: [UInt8]
   ) -> ForgeError {
@@ -163,6 +162,6 @@ package enum SSHErrors {
 }
 
 extension NodeEndpoint {
-  /// Returns the host name or `address:port` that identifies the endpoint in messages.
+  /// The host name or `address:port`, for messages.
   var place: String { login?.host ?? "\(address):\(port)" }
 }

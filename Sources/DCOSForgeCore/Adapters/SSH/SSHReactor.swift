@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeSupport
 import Synchronization
 
-/// Owns and drives all libssh2 sessions. Its executor is a single thread that sleeps in epoll.
+/// The owner of all libssh2 sessions, which drives them on one thread that sleeps in epoll.
 actor SSHReactor {
   nonisolated let loop: EventLoop
   nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.asUnownedSerialExecutor() }
@@ -12,15 +12,14 @@ actor SSHReactor {
   private let settings: SSHSettings
   private let signer: SigningKey
   private(set) var sessions: [UInt64: Session] = [:]
-  /// These SSH sessions have work to do before the event loop's thread sleeps again.
+  /// The sessions that have work to do before the thread sleeps again.
   private var scheduled: [Session] = []
-  /// Contains the IDs of the connections that count toward the limit on concurrent SSH handshakes.
+  /// The connections that count toward the limit on concurrent handshakes.
   private var slots: Set<UInt64> = []
-  /// Contains the IDs of the connections that are waiting because too many SSH handshakes are in
-  /// progress. The lowest ID has waited longest.
+  /// The connections that wait for a slot. The lowest ID has waited longest.
   private var queue = Heap<UInt64>()
   private(set) var waiters: [UInt64: CheckedContinuation<Void, Never>] = [:]
-  /// No session has a deadline earlier than this time.
+  /// A lower bound on the deadlines of all sessions.
   private var nextTick: ContinuousClock.Instant?
 
   init(settings: SSHSettings, signer: SigningKey) throws(SSHLibraryError) {
@@ -35,7 +34,7 @@ actor SSHReactor {
 
   deinit { loop.stop() }
 
-  /// Returns an ID that is unique among this reactor's sessions and commands. It is never 0.
+  /// Returns a nonzero ID that is unique among this reactor's sessions and commands.
   nonisolated func makeID() -> UInt64 {
     lastID.wrappingAdd(1, ordering: .relaxed).newValue
   }
@@ -66,9 +65,9 @@ actor SSHReactor {
     }
   }
 
-  /// Waits until the limit on concurrent SSH handshakes allows another one, or until the caller is
-  /// canceled. No socket is open during the wait. sshd's listen queue takes only 128 connections,
-  /// and those that it has accepted count against `MaxStartups` and `LoginGraceTime`.
+  /// Waits for a handshake slot or cancellation, with no socket open. sshd's listen queue takes
+  /// only 128 connections, and those that it has accepted count against `MaxStartups` and
+  /// `LoginGraceTime`.
   private func takeSlot(_ id: UInt64) async {
     if slots.count < settings.handshakeLimit {
       slots.insert(id)
@@ -87,8 +86,7 @@ actor SSHReactor {
     }
   }
 
-  /// Waits at most two seconds for the exit of the session's commands whose callers have stopped
-  /// waiting.
+  /// Waits at most two seconds for the session's abandoned commands to exit.
   func waitForAbandonedCommands(_ id: UInt64) async {
     let limit = ContinuousClock.now + Operation.hangUpGracePeriod
     while let session = sessions[id], session.hasAbandonedCommands, ContinuousClock.now < limit {
@@ -98,15 +96,14 @@ actor SSHReactor {
     }
   }
 
-  /// Closes a session. If `error` is given and the session has not failed yet, its pending calls
-  /// fail with that error.
+  /// Closes a session. Unless it has already failed, its pending calls fail with any given `error`.
   func close(_ id: UInt64, because error: ForgeError? = nil) {
     waiters.removeValue(forKey: id)?.resume()
     guard let session = sessions[id] else { return }
     if let error { session.fail(with: error) } else { session.close() }
   }
 
-  /// Closes a session that no caller can use anymore, and removes it from the reactor.
+  /// Closes and removes a session that no caller can use anymore.
   func forget(_ id: UInt64) {
     close(id)
     sessions[id] = nil
@@ -114,7 +111,7 @@ actor SSHReactor {
 
   // MARK: Commands
 
-  /// Starts a remote command on an SSH session, and returns the command's first event.
+  /// Starts a command and returns its first event.
   func run(
     _ id: UInt64, _ request: CommandRequest, on sessionID: UInt64, endpoint: NodeEndpoint
   ) async -> OperationEvent {
@@ -128,7 +125,7 @@ actor SSHReactor {
     return await wait(for: operation, on: session)
   }
 
-  /// Passes `input` to a command, if given, and waits for the command's next event.
+  /// Passes any `input` to a command, and waits for its next event.
   func next(_ operation: RunningCommand, input: InputChunk? = nil) async -> OperationEvent {
     guard let session = sessions[operation.session],
       let found = session.operation(operation.id)
@@ -203,8 +200,7 @@ actor SSHReactor {
   }
 }
 
-/// Identifies a running remote command in calls to `SSHReactor`, the event loop that drives all SSH
-/// connections.
+/// The identity of a running command in calls to `SSHReactor`.
 struct RunningCommand: Sendable {
   var id: UInt64
   var session: UInt64

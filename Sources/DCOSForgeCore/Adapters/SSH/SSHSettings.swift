@@ -1,25 +1,22 @@
-/// Contains the timeouts and limits of libssh2 connections.
+/// The timeouts and limits of libssh2 connections.
 package struct SSHSettings: Hashable, Sendable {
-  /// An SSH keepalive request is sent after the node has been silent for this long. Values below 2
-  /// seconds act as 2 seconds.
+  /// The silence after which a keepalive is sent. Values below 2 seconds act as 2 seconds.
   package var keepaliveInterval: Duration = .seconds(10)
-  /// The connection counts as lost after the node has been silent for this long. The default is
-  /// generous, because an emulated VM under load may stall for many seconds.
+  /// The silence after which the connection counts as lost. The default is generous, because an
+  /// emulated VM under load may stall for many seconds.
   package var silenceLimit: Duration = .seconds(60)
-  /// After a command is killed by a signal, its result is delayed for this long in case the
-  /// connection breaks. A node that shuts down kills its commands first, and those must not be
-  /// reported as results.
+  /// The time to wait for the connection to break after a signal kills a command. A node that shuts
+  /// down kills its commands first, and those must not be reported as results.
   package var signalGrace: Duration = .seconds(1)
-  /// At most this many connections may be connecting or logging in at once. Others wait, and the
-  /// wait does not count against their timeouts.
+  /// The most connections that connect or log in at once. Waiting does not count toward timeouts.
   package var handshakeLimit = 64
-  /// At most this many commands run concurrently on one connection. Others wait.
+  /// The most commands that run at once on one connection. Others wait.
   package var commandLimit = 8
-  /// At most this many channels are open on one connection, including the one that is opened in
-  /// advance for the next command. The default matches OpenSSH's `MaxSessions`.
+  /// The most channels on one connection, including the spare one for the next command. The default
+  /// matches OpenSSH's `MaxSessions`.
   package var channelLimit = 10
-  /// A connection fails if libssh2 needs more than this many bytes of memory for it. Each channel
-  /// has a 2 MiB window, and data that arrives in small packets takes many times that much memory.
+  /// The most bytes that libssh2 may use for a connection before it fails. Each channel has a 2 MiB
+  /// window, and data that arrives in small packets takes many times that much memory.
   package var memoryLimit = 32 << 20
 
   /// Creates settings that suit OpenSSH's default configuration.

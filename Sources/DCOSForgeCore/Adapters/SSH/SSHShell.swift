@@ -3,12 +3,12 @@ package import ForgeKeys
 package import ForgeModel
 package import ForgePorts
 
-/// Connects to real nodes with libssh2, using a single thread for all connections.
+/// A shell that connects to nodes with libssh2, on one thread for all connections.
 package final class SSHShell: RemoteShell {
-  /// Returns the path of a local socket that is forwarded to a node's sshd.
+  /// A function that returns the path of a local socket forwarded to a node's sshd.
   package typealias Tunnel = @Sendable (NodeEndpoint) async throws(ForgeError) -> String
 
-  /// Returns the name and version of the libssh2 library.
+  /// The name and version of the libssh2 library.
   package static var library: String {
     unsafe libssh2_version(0).map { unsafe "libssh2 " + String(cString: $0) } ?? "libssh2"
   }
@@ -17,10 +17,8 @@ package final class SSHShell: RemoteShell {
   private let tunnel: Tunnel?
   private let refused = RefusedLogins()
 
-  /// Starts the thread that serves all connections of this shell. The thread exits once the shell
-  /// and its connections have been released. `identity` is the key used to log in. If `tunnel` is
-  /// nil, nodes are reached directly at their addresses. Throws an `internalFault` error if the
-  /// thread or the epoll instance cannot be created.
+  /// Starts the thread for all connections, which exits once they and the shell are released.
+  /// Without a `tunnel`, nodes are reached directly.
   package init(
     identity: KeyPair, settings: SSHSettings = SSHSettings(), tunnel: Tunnel? = nil
   ) throws(ForgeError) {
@@ -36,15 +34,13 @@ package final class SSHShell: RemoteShell {
     }
   }
 
-  /// Opens a connection, and verifies that the node presents the expected host key.
   package func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection {
     try await open(endpoint, timeout: timeout)
   }
 
-  /// Opens a connection and returns it as an ``SSHConnection``, which can also run plain command
-  /// lines.
+  /// Opens an ``SSHConnection``, which can also run plain command lines.
   package func open(
     _ endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> SSHConnection {

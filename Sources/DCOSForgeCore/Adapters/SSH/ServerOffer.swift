@@ -2,15 +2,14 @@ import ForgeKeys
 import ForgeModel
 import ForgeSupport
 
-/// Contains the banner and the KEXINIT algorithm lists that an SSH server sends before encryption
-/// begins (RFC 4253 sections 4.2 and 7.1).
+/// An SSH server's unencrypted banner and KEXINIT algorithms (RFC 4253 sections 4.2 and 7.1).
 package struct ServerOffer: Equatable {
-  /// Classifies the first bytes from a peer that is expected to be an SSH server.
+  /// An interpretation of a peer's first bytes.
   enum Reading: Equatable {
     case offer(ServerOffer)
-    /// The peer sent an SSH banner, but no complete KEXINIT message.
+    /// An SSH banner without a complete KEXINIT message.
     case banner(String)
-    /// The peer is not an SSH server. The value is the printable text at the start of its output.
+    /// The printable start of the output of a peer that is not an SSH server.
     case other(String)
   }
 
@@ -20,8 +19,7 @@ package struct ServerOffer: Equatable {
   var ciphers: [String]
   var macs: [String]
 
-  /// A line that is longer than this many bytes is not a banner. Other lines may precede the
-  /// banner.
+  /// The most bytes in a banner. Other lines may precede it.
   private static let lineLimit = 255
 
   static func read(_ bytes: [UInt8]) -> Reading {
@@ -57,8 +55,7 @@ package struct ServerOffer: Equatable {
       .split { $0.isWhitespace || $0 == "\u{FFFD}" }.joined(separator: " ")
   }
 
-  /// Describes the first kind of algorithm for which the server and dcosforge have nothing in
-  /// common. This is nil if every kind has a match.
+  /// The first kind of algorithm in which the server and dcosforge have nothing in common.
   var mismatch: (observed: String, advice: String)? {
     func none(_ offered: [String], _ ours: [String]) -> Bool {
       !ours.contains(where: offered.contains)

@@ -1,8 +1,7 @@
 import ForgeModel
 import ForgeSupport
 
-/// Manages the socket, the libssh2 session and the commands of one connection to a node.
-/// ``SSHReactor`` drives this state machine, and it is used only on the reactor's thread.
+/// The state machine of one connection, which ``SSHReactor`` drives on its thread only.
 /// ``pump(_:)`` does all work that needs no waiting, and ``tick(_:)`` handles timeouts and
 /// keepalives.
 final class Session {
@@ -10,15 +9,13 @@ final class Session {
     case connecting, exchangingKeys, loggingIn, open, failed
   }
 
-  /// A session receives at most about this many bytes per turn, so that other sessions get their
-  /// turn.
+  /// The approximate limit on bytes received per turn, so that other sessions get theirs.
   private static let budget = 1 << 20
   private static let roundLimit = 64
-  /// A peer that sends more than this many bytes without finishing the key exchange and login is
-  /// not an sshd. A key exchange and login take about 4 KiB.
+  /// The bytes after which a peer that has not finished the key exchange and login is not an sshd.
+  /// The two take about 4 KiB.
   private static let handshakeBytesLimit = 256 << 10
-  /// A session stops counting toward the limit on concurrent handshakes if its TCP connection is
-  /// not established within this time.
+  /// The time after which a pending TCP connection stops counting toward the handshake limit.
   private static let slotTimeout = Duration.milliseconds(200)
 
   let id: UInt64
@@ -28,14 +25,13 @@ final class Session {
   private let signer: SigningKey
   private let connectTimeout: Duration
   private let connectDeadline: ContinuousClock.Instant
-  /// If the session is still connecting at this time, it stops counting toward the limit on
-  /// concurrent handshakes. This is nil once that time has passed.
+  /// The end of `slotTimeout`, or nil once it has passed.
   private var slotDeadline: ContinuousClock.Instant?
 
   private(set) var phase: Phase
-  /// Once the session has failed, every later call throws this error.
+  /// The error that every call throws once the session has failed.
   private(set) var failure: ForgeError?
-  /// This is true while the session is queued for the next pass of the SSH event loop.
+  /// Whether the session is queued for the next turn of the event loop.
   var isScheduled = false
 
   private var connectWaiter: CheckedContinuation<Result<Void, ForgeError>, Never>?
@@ -47,10 +43,9 @@ final class Session {
   var spare: ChannelHandle?
   var discarded: [ChannelHandle] = []
   var isOpening = false
-  /// After sshd has refused another channel, this is the time of the next attempt and the current
-  /// backoff. Closing a channel clears it.
+  /// The next attempt and the backoff after sshd has refused a channel. Closing one clears it.
   var retryOpening: (at: ContinuousClock.Instant, pause: Duration)?
-  /// This is true once sshd has granted at least one channel.
+  /// Whether sshd has granted at least one channel.
   var hasOpened = false
 
   init(
@@ -92,7 +87,6 @@ final class Session {
     operation(id)?.abandon(SSHErrors.cancelled(endpoint))
   }
 
-  /// Closes the connection, and sends an SSH disconnect message first if it is open.
   func close() {
     guard phase != .failed else { return }
     if phase == .open {
@@ -125,7 +119,7 @@ final class Session {
 
   // MARK: Time
 
-  /// Returns the latest time at which ``tick(_:)`` must be called.
+  /// The latest time at which ``tick(_:)`` must be called.
   var nextDeadline: ContinuousClock.Instant? {
     switch phase {
     case .failed: nil
@@ -185,8 +179,7 @@ final class Session {
 
   // MARK: Bytes
 
-  /// Does all work that needs no waiting. Returns true if work remains, and the session stopped
-  /// only to let others have a turn.
+  /// Does all work that needs no waiting. Returns true if it stopped early to give others a turn.
   func pump(_ now: ContinuousClock.Instant) -> Bool {
     guard phase != .failed, phase != .connecting else { return false }
     var budget = Self.budget
@@ -224,8 +217,7 @@ final class Session {
     return true
   }
 
-  /// Checks whether the pending TCP connection has succeeded. The reactor calls this method when
-  /// the socket becomes ready.
+  /// Checks whether the pending TCP connection has succeeded.
   func socketIsReady() {
     guard phase == .connecting else { return }
     do {

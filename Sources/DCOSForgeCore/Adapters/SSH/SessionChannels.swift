@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// These methods open a session's SSH channels, assign them to commands, and close them.
+/// The opening, assignment and closing of a session's channels.
 extension Session {
   var channelsInUse: Int {
     operations.count { $0.channel != nil } + discarded.count + (spare == nil ? 0 : 1)
@@ -20,9 +20,9 @@ extension Session {
     return hangUpAbandoned(now) || moved
   }
 
-  /// Assigns the spare channel to the next queued command, and sends its exec request. Returns true
-  /// if any progress was made. Only one request is outstanding at a time, because libssh2 1.10
-  /// mistakes the reply to one channel's request for the failure of another pending request.
+  /// Starts the next command on the spare channel, and returns whether it made progress. Only one
+  /// request is outstanding, because libssh2 1.10 mistakes the reply to one channel's request for
+  /// the failure of another.
   private func requestNext() throws(SSHLibraryError) -> Bool {
     var moved = false
     if !operations.contains(where: { $0.phase == .requesting }), let channel = spare,
@@ -54,9 +54,8 @@ extension Session {
 
   private static let retryPauses = (first: Duration.milliseconds(20), longest: Duration.seconds(2))
 
-  /// Keeps one spare channel open, so that the next command needs one round trip instead of two.
-  /// sshd may refuse, because it allows fewer sessions than expected, or because it still counts a
-  /// session whose channel has been closed. The request is then retried with exponential backoff.
+  /// Keeps a spare channel open, which saves the next command a round trip. A refusal is retried:
+  /// sshd may allow fewer sessions than expected, or still count one whose channel has been closed.
   private func openChannel(_ now: ContinuousClock.Instant) throws(SSHLibraryError) -> Bool {
     let isRetryDue = now >= (retryOpening?.at ?? now)
     guard isOpening || (spare == nil && channelsInUse < settings.channelLimit && isRetryDue)
@@ -84,7 +83,7 @@ extension Session {
     return true
   }
 
-  /// Lets libssh2 process incoming data, such as keepalive responses, while no command is reading.
+  /// Lets libssh2 process incoming data, such as keepalive responses, while no command reads.
   private func readIdle() throws(SSHLibraryError) {
     guard let channel = spare, !operations.contains(where: { $0.phase == .requesting }) else {
       return
@@ -116,8 +115,7 @@ extension Session {
     return moved
   }
 
-  /// Sends SIGHUP to each command whose caller has stopped waiting, once the command's process
-  /// group is known.
+  /// Sends SIGHUP to each abandoned command, once its process group is known.
   private func hangUpAbandoned(_ now: ContinuousClock.Instant) -> Bool {
     var moved = false
     for operation in operations
@@ -143,8 +141,7 @@ extension Session {
     return moved
   }
 
-  /// This is true while a command whose caller has stopped waiting is still running, or while
-  /// SIGHUP is still being sent to one.
+  /// Whether an abandoned command is still running, or is still being sent SIGHUP.
   var hasAbandonedCommands: Bool {
     phase == .open
       && operations.contains {
@@ -154,7 +151,6 @@ extension Session {
   }
 
   private static let hangUpTimeout: Duration = .seconds(30)
-  /// The internal command that sends SIGHUP to another command may print at most this many bytes.
-  /// Its only output is error messages from `kill`.
+  /// The byte limit for the command that sends SIGHUP, which prints only errors from `kill`.
   private static let hangUpOutputLimit = 64 << 10
 }

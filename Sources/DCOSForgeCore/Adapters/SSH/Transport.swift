@@ -2,8 +2,7 @@ import CSSH2
 import ForgeModel
 import ForgeSupport
 
-/// Describes a low-level SSH failure. A negative `code` comes from libssh2, and a positive one is
-/// an errno value.
+/// A low-level SSH failure. A negative `code` comes from libssh2, and a positive one is an errno.
 package struct SSHLibraryError: Error, Hashable {
   var code: Int32
   var text: String
@@ -21,15 +20,15 @@ package struct SSHLibraryError: Error, Hashable {
   }
 }
 
-/// Refers to an open libssh2 channel. It must not outlive its ``Transport``.
+/// An open libssh2 channel, which must not outlive its ``Transport``.
 @safe struct ChannelHandle {
   fileprivate let raw: OpaquePointer
 }
 
-/// Wraps a nonblocking TCP connection and its libssh2 session. A result of `false` or `nil` means
-/// that the operation is not complete. Repeat the call when more data has arrived.
+/// A nonblocking TCP connection and its libssh2 session. A result of `false` or `nil` means that
+/// the call must be repeated when more data has arrived.
 @safe struct Transport: ~Copyable {
-  /// Describes the result of one read from the socket.
+  /// The result of one read from the socket.
   enum Fill {
     case nothing
     case bytes(Int)
@@ -39,8 +38,7 @@ package struct SSHLibraryError: Error, Hashable {
   private let raw: OpaquePointer
   let descriptor: Int32
 
-  /// Starts to connect. On return, `inProgress` is true if the caller must wait for the socket to
-  /// become ready.
+  /// Starts to connect, and sets `inProgress` if the caller must wait for the socket.
   init(
     to endpoint: NodeEndpoint, settings: SSHSettings, inProgress: inout Bool
   ) throws(SSHLibraryError) {
@@ -73,8 +71,7 @@ package struct SSHLibraryError: Error, Hashable {
 
   deinit { unsafe cssh2_session_free(raw) }
 
-  /// Closes the socket and frees all of libssh2's resources. Afterward, only ``head`` and
-  /// ``received`` may be used.
+  /// Frees the socket and session. Afterward, only ``head`` and ``received`` may be used.
   func shut() { unsafe cssh2_session_shut(raw) }
 
   // MARK: Bytes
@@ -100,14 +97,14 @@ package struct SSHLibraryError: Error, Hashable {
     guard unsafe cssh2_flush(raw, &error) >= 0 else { throw SSHLibraryError(error) }
   }
 
-  /// Counts the buffered bytes that have not been written to the socket yet.
+  /// The number of buffered bytes that have not been written to the socket.
   var unsent: Int { unsafe cssh2_unsent(raw) }
-  /// Counts the received bytes that libssh2 has not consumed yet.
+  /// The number of received bytes that libssh2 has not consumed.
   var unread: Int { unsafe cssh2_unread(raw) }
   func acknowledgeQuickly() { unsafe cssh2_acknowledge_quickly(raw) }
-  /// Counts all bytes received so far.
+  /// The number of bytes received so far.
   var received: UInt64 { unsafe cssh2_received(raw) }
-  /// Returns the first bytes that were received, at most 4096.
+  /// The first bytes received, at most 4096.
   var head: [UInt8] {
     var count = 0
     let bytes = unsafe cssh2_head(raw, &count)
@@ -130,7 +127,7 @@ package struct SSHLibraryError: Error, Hashable {
     try attempt { unsafe cssh2_handshake(raw, &$0) }
   }
 
-  /// Returns the server's Ed25519 host key, or nil if it presented another type of key.
+  /// The server's Ed25519 host key, or nil if it presented another type.
   var hostKey: [UInt8]? {
     var key = [UInt8](repeating: 0, count: 32)
     return unsafe cssh2_host_key(raw, &key) == 0 ? key : nil
@@ -173,8 +170,8 @@ package struct SSHLibraryError: Error, Hashable {
     try attempt { unsafe cssh2_channel_exec(raw, channel.raw, command, command.count, &$0) }
   }
 
-  /// Reads at most `limit` bytes from standard output (stream 0) or standard error (stream 1).
-  /// Returns an empty array at the end of the stream, and nil if no data is available yet.
+  /// Reads from standard output (stream 0) or standard error (stream 1). Returns an empty array at
+  /// the end of the stream.
   func read(
     _ channel: ChannelHandle, stream: Int32, limit: Int
   ) throws(SSHLibraryError) -> [UInt8]? {
@@ -189,8 +186,7 @@ package struct SSHLibraryError: Error, Hashable {
     return bytes
   }
 
-  /// Writes to the channel and returns the number of bytes accepted. Returns nil if the write would
-  /// block. The next call must then pass the same bytes.
+  /// Returns the number of bytes that the channel accepts. After nil, pass the same bytes again.
   func write(_ bytes: ArraySlice<UInt8>, to channel: ChannelHandle) throws(SSHLibraryError) -> Int?
   {
     var error = cssh2_error()
@@ -225,7 +221,7 @@ package struct SSHLibraryError: Error, Hashable {
     return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 
-  /// Closes and frees a channel. Returns false if the node has not confirmed the close yet.
+  /// Closes and frees a channel, or returns false until the node has confirmed the close.
   func free(_ channel: ChannelHandle) throws(SSHLibraryError) -> Bool {
     try attempt { unsafe cssh2_channel_free(raw, channel.raw, &$0) }
   }

@@ -8,18 +8,18 @@ internal import FoundationEssentials
 internal import Glibc
 internal import SystemPackage
 
-/// Provides the large input files of a run, such as the image and the installer. Local files are
-/// used in place, and remote ones are downloaded once. Each is verified against its checksum in the
-/// cluster file.
+/// The large input files of a run, such as the image and the installer. Local files are used in
+/// place, and remote ones are downloaded once.
 package struct Artifacts: Sendable {
   private let cache: String
   private let isReadOnly: Bool
   private let progress: @Sendable (String, Int64, Int64) -> Void
 
-  /// Checksums and downloaded images are stored in `cache`. Installers are stored in the
-  /// `downloads` directory next to it. If `isReadOnly` is true, no file is created, moved or
-  /// removed, so only files that are already present can be fetched. `progress` receives a
-  /// description of the activity, the bytes transferred, and the total size, which is 0 if unknown.
+  /// Creates a store with checksums and images in `cache`, and installers in `downloads` next to
+  /// it.
+  ///
+  /// With `isReadOnly`, no file is created, moved or removed. `progress` receives the activity, the
+  /// bytes transferred, and the total size, which is 0 if unknown.
   package init(
     cache: String, isReadOnly: Bool = false,
     progress: @escaping @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
@@ -29,17 +29,16 @@ package struct Artifacts: Sendable {
     self.progress = progress
   }
 
-  /// Identifies the version of a file whose checksum is cached. Any change to the file invalidates
-  /// the cached checksum. The ctime is included because a program can set back the mtime, but not
-  /// the ctime.
+  /// The version of a file whose checksum is cached. The ctime is included because a program can
+  /// set back the mtime, but not the ctime.
   private struct Stamp: Codable, Hashable {
     var path: String
     var device: UInt64
     var inode: UInt64
     var size: Int64
-    /// This is the mtime, in nanoseconds since 1970.
+    /// The mtime, in nanoseconds since 1970.
     var modified: Int64
-    /// This is the ctime, in nanoseconds since 1970.
+    /// The ctime, in nanoseconds since 1970.
     var changed: Int64
     var sum = ""
 
@@ -57,8 +56,7 @@ package struct Artifacts: Sendable {
     }
   }
 
-  /// Downloads the artifact if it is remote, checks its format, and verifies its checksum. Throws a
-  /// `configuration` error if any of these fails.
+  /// Downloads the artifact if it is remote, and verifies its format and checksum.
   package func fetch(
     _ source: ArtifactSource, as artifact: Artifact
   ) async throws(ForgeError) -> LocalArtifact {
@@ -131,9 +129,8 @@ package struct Artifacts: Sendable {
     DirectoryInfo(path: FilePath(cache).removingLastComponent().string)
   }
 
-  /// This is true if checksums and inspection results may be cached, which requires a state
-  /// directory that exists and belongs to the current user. Saving time does not justify creating a
-  /// state directory, or writing into another user's.
+  /// Whether results may be cached. Saving time does not justify creating a state directory, or
+  /// writing into another user's.
   private var canCacheResults: Bool { !isReadOnly && stateDirectory.isOwn }
 
   private var recordPath: String { cache + "/checksums.json" }
@@ -257,8 +254,7 @@ package struct Artifacts: Sendable {
 
   // MARK: downloads
 
-  /// Returns the source's fallback URL if its local file does not exist, and the source itself
-  /// otherwise.
+  /// Returns the source, or its fallback URL if its local file does not exist.
   package static func effective(_ source: ArtifactSource) -> ArtifactSource {
     guard let url = source.fallbackURL, !source.isRemote,
       (try? FileManager.default.attributesOfItem(atPath: localPath(source))) == nil
@@ -266,16 +262,15 @@ package struct Artifacts: Sendable {
     return ArtifactSource(url, sha256: source.sha256 ?? source.fallbackSHA256)
   }
 
-  /// Returns true if ``fetch(_:as:)`` would not need to download anything.
   package func isAvailableLocally(_ source: ArtifactSource) -> Bool {
     let source = Self.effective(source)
     moveInstallers()
     return !source.isRemote || downloaded(source) != nil
   }
 
-  /// Returns true if the content at the source's URL may change, so that only a download can show
-  /// whether it differs from what the cluster uses. Returns false if the source has a checksum, or
-  /// a fallback URL at DC/OS's vendor, who publishes one installer for each version.
+  /// Returns whether the content at the URL may change, so that only a download can show whether it
+  /// differs from what the cluster uses. A checksum pins it, and so does a fallback URL at DC/OS's
+  /// vendor, who publishes one installer for each version.
   package static func isUnpinned(_ source: ArtifactSource) -> Bool {
     let remote = effective(source)
     return remote.sha256 == nil
@@ -288,9 +283,8 @@ package struct Artifacts: Sendable {
       on: source.place, next: [.run("plan", to: "download it")])
   }
 
-  /// Installers are kept in this directory instead of the cache. Unlike a disk image, an installer
-  /// has no copy in the libvirt storage pool, and the server that it came from may have
-  /// disappeared.
+  /// The directory for installers, outside the cache. Unlike an image, an installer has no copy in
+  /// the storage pool, and the server that it came from may have disappeared.
   private var downloads: String {
     FilePath(cache).removingLastComponent().appending("downloads").string
   }

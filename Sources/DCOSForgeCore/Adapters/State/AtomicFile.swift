@@ -4,11 +4,11 @@ internal import FoundationEssentials
 internal import Glibc
 package import SystemPackage
 
-/// Writes a local file under a temporary name, and renames it when it is complete. A symbolic link
-/// is preserved and its target is replaced, as with `cp`. An existing path that is not a regular
-/// file is refused. Unless ``finish(mode:)`` is called, the temporary file is removed.
+/// A local file that is written under a temporary name, and removed unless it is finished.
+///
+/// A symbolic link's target is replaced, as with `cp`. Anything but a regular file is refused.
 package final class AtomicFile: Sendable {
-  /// This descriptor refers to the temporary file.
+  /// The temporary file.
   package let file: FileDescriptor
   private let path: String
   private let target: String
@@ -16,8 +16,7 @@ package final class AtomicFile: Sendable {
   private let written = Locked<Int64>(0)
   private let isOpen = Locked(true)
 
-  /// Creates the temporary file with mode 0600 in the destination's directory. This initializer and
-  /// all methods throw a `configuration` error on failure.
+  /// Creates the temporary file with mode 0600 in the destination's directory.
   package init(at path: String) throws(ForgeError) {
     self.path = path
     target = try Self.place(path)
@@ -36,7 +35,7 @@ package final class AtomicFile: Sendable {
 
   deinit { discard() }
 
-  /// Appends the bytes, and returns the total number of bytes written so far.
+  /// Appends the bytes, and returns the total written so far.
   @discardableResult
   package func write(_ piece: [UInt8]) throws(ForgeError) -> Int64 {
     do {
@@ -50,8 +49,7 @@ package final class AtomicFile: Sendable {
     }
   }
 
-  /// Renames the file into place, and returns the number of bytes that were passed to
-  /// ``write(_:)``. The process's umask is applied to `mode`.
+  /// Renames the file into place with `mode` less the umask, and returns the bytes written.
   @discardableResult
   package func finish(mode: UInt16) throws(ForgeError) -> Int64 {
     do {
@@ -80,8 +78,7 @@ package final class AtomicFile: Sendable {
     if wasOpen { try file.close() }
   }
 
-  /// Returns the path to replace, which is the link's target if `path` is a symbolic link. Throws
-  /// if something other than a regular file exists there.
+  /// Returns the path to replace, following a symbolic link. Throws if it is not a regular file.
   package static func place(_ path: String) throws(ForgeError) -> String {
     var status = stat()
     // stat makes the kernel follow the link, and the kernel refuses a link that another user has
@@ -100,7 +97,7 @@ package final class AtomicFile: Sendable {
     return URL(filePath: path).resolvingSymlinksInPath().path
   }
 
-  /// The process's umask is read only once, because reading it requires changing it temporarily.
+  /// The umask, which is read only once, because reading it requires changing it temporarily.
   private static let mask: mode_t = {
     let mask = umask(0o077)
     umask(mask)

@@ -13,10 +13,8 @@ extension BackupArchive {
     var missing: String?
   }
 
-  /// Reads and verifies a backup archive. `path` may also be a backup directory that `up` wrote
-  /// before an upgrade, in which case the archive with ZooKeeper's data is used. Throws a
-  /// `configuration` error if the archive is corrupt or is not a backup. If `only` is not empty,
-  /// damage to the data stores that it does not list is ignored.
+  /// Reads and verifies a backup archive, or the one with ZooKeeper's data in a directory that `up`
+  /// wrote before an upgrade. If `only` is not empty, damage to other data stores is ignored.
   package static func read(_ path: String, only: [BackupStore] = []) async throws(ForgeError)
     -> BackupArchive
   {
@@ -69,7 +67,7 @@ extension BackupArchive {
     return Int64(status.st_size)
   }
 
-  /// Verifies one archive. Returns nil if the archive is intact but contains no ZooKeeper data.
+  /// Verifies one archive. Returns nil if it is intact but has no ZooKeeper data.
   private static func inspect(
     _ path: String, size: Int64, only: [BackupStore]
   ) async throws(ForgeError) -> BackupArchive? {
@@ -119,9 +117,8 @@ extension BackupArchive {
     return archive
   }
 
-  /// Verifies the archive's members against SHA256SUMS, and returns its manifest. Returns nil for
-  /// an archive from the old dcosforge release at commit 52b4c04, which has neither MANIFEST.json
-  /// nor SHA256SUMS. gzip's own checksum protects such an archive.
+  /// Verifies the members against SHA256SUMS, and returns the manifest. Returns nil for an archive
+  /// from the release at commit 52b4c04, which has neither and relies on gzip's own checksum.
   private static func verifyChecksums(
     _ contents: BackupContents, of tarball: Tarball
   ) throws(ForgeError) -> Manifest? {

@@ -2,17 +2,14 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Scans a backup archive in two passes. The first lists its members, and the second computes their
-/// checksums and checks the databases.
+/// The members of a backup archive, with their checksums and the integrity of its databases.
 final class BackupContents {
-  /// A backup archive may have at most this many members. This limit and the two size limits are
-  /// documented in `docs/backup.md`.
+  /// The most members in an archive. The three limits are documented in `docs/backup.md`.
   private static let memberLimit = 10_000
   private static let fileLimit = ByteCount.gibibytes(16)
   private static let totalLimit = ByteCount.gibibytes(128)
 
-  /// These files are kept in memory for later parsing, if they are no larger than
-  /// ``documentLimit``.
+  /// The files that are kept in memory for later parsing, up to ``documentLimit`` each.
   private static let documentNames: Set = [
     "MANIFEST.json", "SHA256SUMS", "packages", "var/lib/dcos/cluster-id", "apps.json", "pods.json",
     "jobs.json", "state.json", "slaves.json", "quota.json", "weights.json", "maintenance.json",
@@ -20,9 +17,9 @@ final class BackupContents {
   private static let documentLimit = 64 << 20
 
   private(set) var members: [String: Tarball.Member] = [:]
-  /// This is the total size of all members, in bytes.
+  /// The total size of all members, in bytes.
   private(set) var size: Int64 = 0
-  /// Maps the name of each regular file to its SHA-256.
+  /// The SHA-256 of each regular file, by name.
   private(set) var sums: [String: String] = [:]
   private(set) var documents: [String: [UInt8]] = [:]
   private(set) var zooKeeper = ZooKeeperData()
@@ -83,15 +80,14 @@ final class BackupContents {
     hash = SHA256()
   }
 
-  /// Returns the integrity of an etcd or IAM database file. A file that is not in the archive
-  /// counts as intact, because these files are optional.
+  /// Returns the integrity of an etcd or IAM database file. It is optional, so a missing one is
+  /// intact.
   func integrity(of name: String) -> FileIntegrity {
     sums[name] == nil ? .intact : dumps[name]?.integrity(as: name) ?? etcd.integrity
   }
 
   func text(of name: String) -> String { String(decoding: documents[name] ?? [], as: UTF8.self) }
 
-  /// Returns true if the archive contains the directory or any member inside it.
   func has(directory: String) -> Bool {
     members[directory]?.type == "d" || members.keys.contains { $0.hasPrefix(directory + "/") }
   }

@@ -2,7 +2,7 @@ import Dispatch
 import ForgeModel
 
 /// Runs blocking work on a dedicated thread. With a single CPU, the cooperative pool has only one
-/// thread, and the task that renews the cluster's lock needs it.
+/// thread, and the task that renews the lease needs it.
 func blocking<Value: Sendable>(
   _ work: @escaping @Sendable () throws(ForgeError) -> Value
 ) async throws(ForgeError) -> Value {

@@ -3,8 +3,7 @@ internal import Glibc
 internal import Subprocess
 internal import SystemPackage
 
-/// Checks the kernel and initrd files used for direct kernel boot. They can be checked only if the
-/// hypervisor is local.
+/// The kernel and initrd for direct kernel boot, which can be checked only on a local hypervisor.
 package enum BootFiles {
   private enum Role: String {
     case kernel = "image.kernel"
@@ -62,8 +61,7 @@ package enum BootFiles {
     }
   }
 
-  /// Describes what the file actually is if it cannot serve as the kernel or initrd that `role`
-  /// specifies. Returns nil if the file is plausible.
+  /// Returns what the file is instead if it cannot serve as `role`, or nil if it is plausible.
   private static func mismatch(of file: FileStructure, with role: Role) -> String? {
     let form = FileFormat(head: file.head)
     if [.empty, .zeros, .markup, .pointer, .qcow2].contains(form) { return form.rawValue }
@@ -75,8 +73,7 @@ package enum BootFiles {
     return file.head.dropFirst(0x38).starts(with: "ARMd".utf8) ? "an arm64 kernel" : nil
   }
 
-  /// Checks an initrd for damage. An initrd consists of any number of plain cpio archives, such as
-  /// microcode, followed by a compressed one.
+  /// Checks an initrd: any number of plain cpio archives, such as microcode, then a compressed one.
   private static func damage(ofInitrd initrd: FileStructure) async throws -> FileStructure.Damage? {
     guard let offset = initrd.endOfCPIOArchives else { return .truncated }
     guard let program = decompressors[FileFormat(head: initrd.read(8, at: offset))] else {

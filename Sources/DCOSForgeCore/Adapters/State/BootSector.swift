@@ -27,7 +27,8 @@ enum BootSector {
     }
   }
 
-  /// The exit status is ignored, because the cluster has no checksum and is followed by other data.
+  /// Decompresses the input. The exit status is ignored, because the cluster has no checksum and is
+  /// followed by other data.
   private static func output(of program: String, for input: [UInt8]) async -> [UInt8] {
     let result = try? await Subprocess.run(
       .name(program), arguments: ["-dc"], input: .array(input), output: .bytes(limit: 8 << 20),

@@ -5,25 +5,23 @@ internal import FoundationEssentials
 internal import Glibc
 import SystemPackage
 
-/// Contains the bytes of the cluster file and the location that they were read from.
+/// The bytes of the cluster file and the location that they were read from.
 package struct ClusterFileInput: Sendable {
-  /// This name identifies the file in errors and warnings.
+  /// The name for errors and warnings.
   package var name: String
   package var bytes: [UInt8]
-  /// Relative paths in the cluster file are resolved against this absolute directory.
+  /// The absolute directory against which the file's relative paths are resolved.
   package var baseDirectory: String
-  /// This is true if no cluster file exists, and the built-in default cluster is used.
+  /// Whether the built-in cluster is used, because no cluster file exists.
   package var isBuiltIn = false
-  /// Contains warnings about similarly named files in the same directory, which are ignored.
+  /// Warnings about ignored files with similar names in the same directory.
   package var findings: [Finding] = []
 
-  /// This environment variable names the cluster file if the command line does not.
+  /// The environment variable that names the cluster file if the command line does not.
   package static let variable = "DCOSFORGE_CONFIG"
 
-  /// Loads the cluster file from `path`, or else from `$DCOSFORGE_CONFIG`, or else from
-  /// `dcosforge.yaml`. Only `dcosforge.yaml` may be missing, in which case the built-in cluster is
-  /// used. The path `-` means standard input. Throws a `configuration` error if the file cannot be
-  /// read.
+  /// Loads `path`, or else `$DCOSFORGE_CONFIG`, or else `dcosforge.yaml`. Only the last may be
+  /// missing, which selects the built-in cluster. The path `-` means standard input.
   package static func load(path: String?, environment: [String: String]) throws(ForgeError)
     -> ClusterFileInput
   {
@@ -67,8 +65,8 @@ package struct ClusterFileInput: Sendable {
       .read(bytes, file: name, baseDirectory: baseDirectory, locate: Self.locate)
   }
 
-  /// Resolves `..` in the path lexically, as releases up to 0.1.0 do. If no file exists at the
-  /// result, resolves the path through symbolic links instead.
+  /// Resolves `..` lexically, as releases up to 0.1.0 do, or through symbolic links if no file
+  /// exists at the result.
   private static func locate(_ path: String) -> String {
     let normalized = path.normalizedPath
     guard normalized != path, !FileManager.default.fileExists(atPath: normalized),
@@ -78,8 +76,7 @@ package struct ClusterFileInput: Sendable {
     return unsafe String(cString: real)
   }
 
-  /// Reads at most one byte more than the YAML reader accepts, so that the reader can report that
-  /// the file is too large.
+  /// Reads one byte more than the YAML reader accepts, so that it can report a file as too large.
   private static func read(_ descriptor: FileDescriptor, name: String) throws(ForgeError) -> [UInt8]
   {
     let limit = YAMLReader.Limits().bytes + 1

@@ -8,21 +8,17 @@ internal import FoundationEssentials
 internal import Glibc
 internal import SystemPackage
 
-/// Holds a `flock` on a cluster's state directory. At most one run on the workstation can hold the
-/// lock, and the kernel releases it when that process dies.
+/// An exclusive `flock` on a cluster's state directory, which ends when its process dies.
 package struct ClusterLock: ~Copyable {
-  /// Identifies this local lock, and is stored in the lease that the run takes on the cluster.
+  /// The identity of this lock, which is stored in the run's lease.
   ///
-  /// If a run finds a lease with its own origin, the run that took the lease must be dead, because
-  /// both cannot hold the same lock.
-  ///
-  /// The value is a digest of the kernel's boot ID and the lock file's device and inode. Unlike
-  /// machine IDs, paths and file contents, it is not shared by cloned machines.
+  /// If a run finds a lease with its own origin, the run that took it must be dead, because both
+  /// cannot hold the same lock. The value is a digest of the kernel's boot ID and the lock file's
+  /// device and inode, which unlike machine IDs, paths and contents, cloned machines do not share.
   package let origin: String
   private let file: FileDescriptor
 
-  /// Acquires the lock, and waits until `deadline` if another run holds it. After that, throws a
-  /// `locked` error that names the holder.
+  /// Acquires the lock by `deadline`, or throws a `locked` error that names the holder.
   package init(
     _ directory: StateDirectory, holder: LockHolder, until deadline: Moment, clock: any ForgeClock,
     report: (String) -> Void = { _ in }
@@ -107,8 +103,7 @@ package struct ClusterLock: ~Copyable {
 }
 
 extension LockHolder: CustomStringConvertible {
-  /// Describes the current process as the holder of a lock. Under sudo, the user is the one who
-  /// invoked sudo.
+  /// Returns the current process as a holder. Under sudo, the user is the one who invoked sudo.
   package static func current(_ command: String, clock: any ForgeClock) -> LockHolder {
     let process = ProcessInfo.processInfo
     return LockHolder(
@@ -117,14 +112,13 @@ extension LockHolder: CustomStringConvertible {
       since: clock.wallMilliseconds)
   }
 
-  /// Returns text such as `alice@desk, pid 4711, up since 2026-03-02T09:12:44.120Z`.
+  /// Text such as `alice@desk, pid 4711, up since 2026-03-02T09:12:44.120Z`.
   package var description: String {
     "\(user)@\(host), pid \(pid), \(command) since \(EventRecord.iso(since))".printable
   }
 }
 
 extension ForgeError {
-  /// Returns the error for a cluster that another run has locked.
   package static func locked(by holder: String, on subject: String) -> ForgeError {
     ForgeError(
       .locked, "the cluster is locked by another run", on: subject, observed: holder,

@@ -4,7 +4,7 @@ import ForgeSupport
 internal import FoundationEssentials
 internal import Subprocess
 
-/// Inspects the output of `docker save` with GNU tar. The archive may be compressed.
+/// The output of `docker save`, possibly compressed, as inspected with GNU tar.
 struct DockerArchive: Codable {
   private struct Image: Decodable {
     enum CodingKeys: String, CodingKey {
@@ -23,22 +23,19 @@ struct DockerArchive: Codable {
   private enum Member {
     case content(Data)
     case absent
-    /// A file in the Docker archive could not be read. The associated value is nil if tar's output
-    /// does not show why.
+    /// A file that could not be read, with the damage if tar's output shows it.
     case unreadable(FileStructure.Damage?)
   }
 
   private var damage: FileStructure.Damage?
   private var hasImages = true
-  /// This is the CPU architecture of the archive's image, or nil unless the archive contains
-  /// exactly one image.
+  /// The image's CPU architecture, or nil unless the archive has exactly one image.
   private var architecture: String?
-  /// Lists the tags of the archive's images, or is nil if the archive has no manifest. Docker 1.10
-  /// and later writes a manifest.
+  /// The images' tags, or nil without a manifest, which Docker 1.10 and later writes.
   private(set) var tags: [String]?
 
-  /// Inspects the archive at `path`. The result for a complete archive is saved in the file
-  /// `cache`, because decompressing it takes seconds.
+  /// Inspects an archive. The result for a complete one is saved in the file `cache`, because
+  /// decompressing it takes seconds.
   init(_ path: String, cache: String, isReadOnly: Bool = false) async {
     if let bytes = try? PrivateFile.read(cache), let known: Self = Self.decode(Data(bytes)) {
       self = known
@@ -63,8 +60,7 @@ struct DockerArchive: Codable {
     }
   }
 
-  /// Returns an error if the bootstrap node could not load or run the archive's Docker image, and
-  /// nil otherwise. `what` names the archive in the error message.
+  /// Returns an error if the bootstrap node could not load or run the image.
   func fault(_ what: String, on place: String) -> ForgeError? {
     if let damage { return damage.error(what, on: place) }
     let seen: String

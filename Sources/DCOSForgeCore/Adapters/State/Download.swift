@@ -8,15 +8,16 @@ internal import Glibc
 internal import Subprocess
 internal import SystemPackage
 
-/// Downloads a URL with curl, and resumes where an earlier attempt or run stopped. The data is
-/// written to `PATH.partial`, which is locked. curl inherits the lock, so a new run waits for any
-/// curl that a killed run left behind. `PATH.headers` contains the headers of the response that
-/// delivered the first byte.
+/// A download with curl that resumes where an earlier attempt or run stopped.
+///
+/// The data goes to `PATH.partial`, whose lock curl inherits, so a new run waits for any curl that
+/// a killed run left behind. `PATH.headers` has the headers of the response that delivered the
+/// first byte.
 struct Download: Sendable {
   let source: ArtifactSource
-  /// This description names the file in error messages.
+  /// The name of the file in error messages.
   let what: String
-  /// The file is renamed to this path once it is complete.
+  /// The path of the complete file.
   let path: String
   let clock = SystemClock()
 
@@ -24,17 +25,16 @@ struct Download: Sendable {
   private var headersPath: String { path + ".headers" }
   private var isDone: Bool { FileManager.default.fileExists(atPath: path) }
 
-  /// The download fails after this many consecutive attempts that receive no new bytes.
+  /// The most consecutive attempts that receive no new bytes.
   private static let attempts = 3
-  /// curl exits with these codes if a transfer was interrupted or has stalled. See curl(1).
+  /// The exit codes of curl(1) for an interrupted or stalled transfer.
   private static let interruptions: Set<Int32> = [18, 28, 52, 55, 56, 92]
-  /// curl exits with this code if it cannot write its output.
+  /// curl's exit code for a failure to write its output.
   private static let cannotWrite: Int32 = 23
-  /// curl exits with this code if the server responds to a range request with the whole file.
+  /// curl's exit code for a server that answers a range request with the whole file.
   private static let cannotResume: Int32 = 33
 
-  /// Downloads the file to ``path``, unless it already exists. Throws a `configuration` error on
-  /// failure.
+  /// Downloads the file unless it exists.
   func run(
     advice: String, progress: @escaping @Sendable (Int64, Int64) -> Void
   ) async throws(ForgeError) {
@@ -130,8 +130,7 @@ struct Download: Sendable {
     return unsafe fstat(file.rawValue, &status) == 0 ? Int64(status.st_size) : 0
   }
 
-  /// Returns a header of the final response. The headers file may also contain earlier responses
-  /// from redirects and proxies.
+  /// Returns a header of the final response, ignoring those of redirects and proxies.
   private func header(_ name: String) -> String? {
     let text = String(
       decoding: FileManager.default.contents(atPath: headersPath) ?? Data(), as: UTF8.self)
@@ -140,8 +139,7 @@ struct Download: Sendable {
       .map { String($0.dropFirst(name.count + 1).drop(while: \.isWhitespace)) }
   }
 
-  /// Returns the value for `If-Range`, which is a strong ETag or else the Last-Modified date (RFC
-  /// 9110, section 13.1.5).
+  /// The value for `If-Range`: a strong ETag or else Last-Modified (RFC 9110, section 13.1.5).
   private var validator: String? {
     header("etag").flatMap { $0.hasPrefix("W/") ? nil : $0 } ?? header("last-modified")
   }
@@ -150,8 +148,7 @@ struct Download: Sendable {
     saveError(observed, room: DirectoryInfo(path: partial).room)
   }
 
-  /// Returns the error for a download that could not be saved. curl does not say why a write
-  /// failed, so the free space in `room` is used to detect a full disk.
+  /// Returns the error for a failed write. curl does not say why, so `room` detects a full disk.
   func saveError(_ observed: String, room: ByteCount?) -> ForgeError {
     let isFull = room.map { $0 < .mebibytes(1) } ?? false
     return ForgeError(
@@ -166,8 +163,7 @@ struct Download: Sendable {
       ])
   }
 
-  /// Returns curl's arguments for downloading from `offset`. URL globbing is disabled, and an https
-  /// URL may redirect only to https.
+  /// Returns curl's arguments, under which an https URL may redirect only to https.
   func curlArguments(from offset: Int64) -> [String] {
     let range =
       ["--continue-at", "\(offset)"] + (validator.map { ["--header", "If-Range: \($0)"] } ?? [])
@@ -179,8 +175,8 @@ struct Download: Sendable {
     ] + (offset == 0 ? ["--dump-header", headersPath] : range)
   }
 
-  /// Returns a curl configuration that contains the URL. It is sent on standard input, because the
-  /// URL may contain a password and other users can see process arguments.
+  /// A curl configuration with the URL. It is sent on standard input, because the URL may contain a
+  /// password and other users can see process arguments.
   var curlConfiguration: String {
     let quoted = source.location.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
     return "url = \"\(quoted.replacing("\n", with: ""))\"\n"

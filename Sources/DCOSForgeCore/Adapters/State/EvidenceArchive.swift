@@ -5,10 +5,9 @@ internal import FoundationEssentials
 internal import Subprocess
 internal import SystemPackage
 
-/// Packs a diagnostic bundle into a compressed archive with the local `tar`.
+/// An evidence bundle as a compressed archive, packed with the local `tar`.
 package enum EvidenceArchive {
-  /// Writes the archive atomically with mode 0600, and replaces any existing file. Throws a
-  /// `configuration` error if tar or gzip is missing, or if the file cannot be written.
+  /// Writes the archive atomically with mode 0600, replacing any existing file.
   package static func write(
     _ bundle: EvidenceBundle, to path: String
   ) async throws(ForgeError) {
@@ -34,7 +33,6 @@ package enum EvidenceArchive {
     }
   }
 
-  /// Writes the bundle's files and manifest into a directory that only its owner can access.
   private static func writeFiles(_ bundle: EvidenceBundle, in directory: String) throws {
     let all = bundle.files.map { ($0.path, $0.text) } + [("MANIFEST.txt", bundle.manifest)]
     for (path, text) in all {
@@ -63,18 +61,15 @@ package enum EvidenceArchive {
 }
 
 extension StateDirectory {
-  /// The diagnostic bundles of this many failed runs are kept.
+  /// The number of failed runs whose evidence is kept.
   static let keptEvidence = 5
 
-  /// At most this many bytes at the end of dcosforge's journal are searched for the records of the
-  /// last run.
+  /// The number of bytes at the end of the journal that are searched for the last run.
   private static let lastRunLimit = 16 << 20
 
-  /// The diagnostic bundles of failed runs are stored in this directory.
   package var evidencePath: String { path + "/evidence" }
 
-  /// Saves the diagnostic bundle of a failed run as an archive, deletes the oldest archives, and
-  /// returns the new archive's path.
+  /// Saves a failed run's evidence, deletes the oldest archives, and returns the new one's path.
   package func keep(_ bundle: EvidenceBundle) async throws(ForgeError) -> String {
     let files = FileManager.default
     try PrivateFile.makeDirectory(evidencePath)

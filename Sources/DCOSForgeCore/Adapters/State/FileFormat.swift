@@ -1,13 +1,12 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Identifies a large input file that a run uploads to the hypervisor or to the bootstrap node.
+/// A large input file that a run uploads to the hypervisor or to the bootstrap node.
 package enum Artifact: Sendable {
   case image
   case installer
   case nginxArchive
 
-  /// Error messages refer to the input file by this name.
   var name: String {
     switch self {
     case .image: "the node image"
@@ -16,7 +15,7 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// This key of the cluster file specifies the input file's location.
+  /// The key for the file's location in the cluster file.
   var key: String {
     switch self {
     case .image: "image.source"
@@ -25,13 +24,11 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// This key of the cluster file specifies the input file's checksum.
   var checksumKey: String {
     self == .nginxArchive ? key + "_sha256" : key.replacing(".source", with: ".sha256")
   }
 
-  /// This text says where else to get a copy of the input file, and is appended to the advice if
-  /// the file is unavailable.
+  /// The end of the advice for an unavailable file, which says where else to get a copy.
   var recovery: String {
     switch self {
     case .image: "; the pool directory of an existing cluster has a copy, base-*.qcow2"
@@ -41,7 +38,7 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// Describes the expected file format, for use in error messages.
+  /// The expected format, for error messages.
   var wanted: String {
     switch self {
     case .image: "a qcow2 image"
@@ -50,8 +47,7 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// Returns true if this input file may have the given format. The nginx archive may be
-  /// compressed, because `docker load` handles gzip, bzip2 and xz itself.
+  /// Returns whether the file may have the format. `docker load` handles gzip, bzip2 and xz itself.
   func accepts(_ form: FileFormat) -> Bool {
     switch self {
     case .image: form == .qcow2
@@ -61,7 +57,7 @@ package enum Artifact: Sendable {
   }
 }
 
-/// Identifies the format of a file from its first bytes.
+/// The format of a file, according to its first bytes.
 enum FileFormat: String, CaseIterable {
   case empty = "empty"
   case zeros = "filled with zeros"
@@ -81,13 +77,11 @@ enum FileFormat: String, CaseIterable {
   case pointer = "a Git LFS pointer"
   case unknown = "in an unknown format"
 
-  /// This many bytes are needed to identify a file, because an ISO image's signature comes after 32
-  /// KiB.
+  /// The number of bytes that identify a file. An ISO image's signature comes after 32 KiB.
   static let headLength = 34 << 10
 
-  /// The first matching signature wins. The order matters, because an ISO image may begin like a
-  /// disk image. The signatures come from the magic files of file(1) and from QEMU's
-  /// docs/interop/qcow2.txt.
+  /// The signatures from the magic files of file(1) and from QEMU's docs/interop/qcow2.txt. The
+  /// first match wins, and the order matters, because an ISO image may begin like a disk image.
   private static let signatures: [(form: FileFormat, offset: Int, bytes: [UInt8])] = [
     (.disk, 0, [0x51, 0x46, 0x49, 0xFB, 0, 0, 0, 1]),  // qcow, version 1
     (.qcow2, 0, [0x51, 0x46, 0x49, 0xFB]),
@@ -108,8 +102,7 @@ enum FileFormat: String, CaseIterable {
     (.disk, 512, Array("EFI PART".utf8)),
   ]
 
-  /// Identifies the format from the first ``headLength`` bytes of a file, or from all of a shorter
-  /// file.
+  /// Identifies the format from the first ``headLength`` bytes, or all of a shorter file.
   init(head: [UInt8]) {
     let sign = Self.signatures.first { head.dropFirst($0.offset).starts(with: $0.bytes) }
     switch sign?.form {
@@ -128,24 +121,24 @@ enum FileFormat: String, CaseIterable {
     }
   }
 
-  /// Returns true if a qcow2 image has a backing file or an external data file. Bytes 8 to 15
-  /// contain the offset of the backing file's name. From version 3 on, bit 2 of the field at bytes
-  /// 72 to 79 indicates an external data file.
+  /// Returns whether a qcow2 image has a backing file or an external data file. Bytes 8 to 15 hold
+  /// the offset of the backing file's name. From version 3 on, bit 2 of the field at bytes 72 to 79
+  /// indicates an external data file.
   private static func needsAnotherFile(_ head: [UInt8]) -> Bool {
     let hasBacking = head.dropFirst(8).prefix(8).contains { $0 != 0 }
     let hasDataFile = head.count > 79 && head[7] >= 3 && head[79] & 4 != 0
     return hasBacking || hasDataFile
   }
 
-  /// Returns the virtual size of a qcow2 image, which is the big-endian number at bytes 24 to 31.
-  /// Returns nil if the header is too short or the size is impossibly large.
+  /// Returns the virtual size of a qcow2 image, or nil if the header is short or the size
+  /// impossible.
   static func virtualSize(ofImage head: [UInt8]) -> ByteCount? {
     guard head.count > 31 else { return nil }
     let size = head[24..<32].reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
     return Int64(exactly: size).map(ByteCount.init(bytes:))
   }
 
-  /// Returns a shell command that unpacks this format, regardless of the file's extension.
+  /// A shell command that unpacks this format, regardless of the file's extension.
   private var unpacker: String? {
     switch self {
     case .xz: "xz -d <FILE >NEW"
@@ -157,8 +150,7 @@ enum FileFormat: String, CaseIterable {
     }
   }
 
-  /// Returns the advice for an input file, such as the node image, that has this format but should
-  /// have a different one.
+  /// Returns the advice for an input file that wrongly has this format.
   func advice(for artifact: Artifact, from source: ArtifactSource) -> String {
     let download = source.isRemote ? "download it, " : ""
     let isPackage = source.location.lowercased().contains(/\.(box|ova|tgz|tar\.\w+)($|\?)/)

@@ -3,9 +3,8 @@ import ForgeModel
 import ForgeNodeProtocol
 internal import SystemPackage
 
-/// Detects a damaged file without a checksum, by following the file's own headers and tables.
-/// Damage is reported only if there is evidence for it. An unknown or unreadable structure does not
-/// count as damaged.
+/// A file's own headers and tables, which reveal damage without a checksum. An unknown or
+/// unreadable structure does not count as damaged.
 struct FileStructure {
   enum Damage: String, Codable {
     case truncated
@@ -43,7 +42,7 @@ struct FileStructure {
 
   let file: FileDescriptor
   let size: UInt64
-  /// Contains the first ``FileFormat/headLength`` bytes of the file.
+  /// The first ``FileFormat/headLength`` bytes of the file.
   let head: [UInt8]
 
   var damage: Damage? {
@@ -75,7 +74,7 @@ struct FileStructure {
 
   private static let offsetMask: UInt64 = 0x00FF_FFFF_FFFF_FE00
 
-  /// Returns the lowest byte of the qcow2 header's incompatible-features field.
+  /// The lowest byte of the qcow2 header's incompatible-features field.
   private var features: UInt8 { head[7] >= 3 ? head[79] : 0 }
 
   private var imageDamage: Damage? {
@@ -134,8 +133,7 @@ struct FileStructure {
     return max(offset, (offset / 512 + furtherSectors) * 512)
   }
 
-  /// Reads a table of big-endian 64-bit entries. At most 32 MiB is read, because QEMU refuses
-  /// images with larger tables.
+  /// Reads a table of big-endian 64-bit entries, up to the 32 MiB that QEMU accepts.
   private func table(_ length: UInt64, at offset: UInt64) -> [UInt64] {
     let bytes = read(min(length, 32 << 20), at: offset)
     return unsafe bytes.withUnsafeBytes { raw in
@@ -154,8 +152,7 @@ struct FileStructure {
     return hasArchive && lacks(512, at: start) ? .truncated : tarDamage(from: start)
   }
 
-  /// Follows the tar headers from `start` to the block of zeros that ends an archive, and returns
-  /// any damage found.
+  /// Follows the tar headers from `start` to the block of zeros that ends an archive.
   private func tarDamage(from start: UInt64) -> Damage? {
     var offset = start
     var expectsHeader = false
@@ -182,8 +179,7 @@ struct FileStructure {
 
   var isCPIO: Bool { head.starts(with: Self.cpioMagic) }
 
-  /// Returns the offset after the leading cpio archives and their padding, or nil if one of them is
-  /// truncated.
+  /// The offset after the leading cpio archives and their padding, or nil if one is truncated.
   var endOfCPIOArchives: UInt64? {
     var offset: UInt64 = 0
     while offset < size {

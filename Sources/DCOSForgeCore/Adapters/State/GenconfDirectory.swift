@@ -5,46 +5,42 @@ package import ForgePlanning
 internal import FoundationEssentials
 internal import SystemPackage
 
-/// Reads the operator's `genconf/` directory, which contains the DC/OS configuration and the detect
-/// scripts.
+/// The `genconf/` directory, with the DC/OS configuration and the detect scripts.
 package struct GenconfDirectory: Sendable {
   package let path: String
   private var cluster: ClusterSpec?
 
   package init(path: String) { self.path = path }
 
-  /// Refers to a cluster's `genconf/` directory, or to `path` if it is given. When files are read,
-  /// the cluster's values replace the placeholders that `dcosforge init` writes.
+  /// Refers to a cluster's `genconf/`, or to `path`. The cluster's values replace the placeholders
+  /// that `init` writes.
   package init(of cluster: ClusterSpec, path: String? = nil) {
     self.path = path ?? cluster.dcos.genconf
     self.cluster = cluster
   }
 
-  /// The configuration file may have either of these names. DC/OS itself reads only `config.yaml`.
+  /// The possible names of the configuration file. DC/OS itself reads only `config.yaml`.
   static let configNames = ["cluster.yaml", "config.yaml"]
 
-  /// These files in `genconf/` are optional, and are sent to DC/OS's installer if they exist.
+  /// The files that are sent to DC/OS's installer if they exist.
   static let optionalNames = [
     "ip-detect-public", "ip6-detect", "fault-domain-detect", "license.txt",
   ]
 
-  /// A file in the directory may have at most this many bytes.
+  /// The most bytes in a file.
   static let sizeLimit = 16 << 20
 
-  /// Contains the files that were read from a genconf directory.
   package struct Contents: Sendable {
     package var configPath: String
-    /// Contains the bytes of `cluster.yaml` or `config.yaml`.
     package var config: [UInt8]
-    /// Contains the other relevant files, keyed by their path relative to `genconf/`.
+    /// The other relevant files, by their path relative to `genconf/`.
     package var files: [String: [UInt8]]
-    /// This is true if `check_bins` contains a subdirectory, which DC/OS cannot package.
+    /// Whether `check_bins` has a subdirectory, which DC/OS cannot package.
     package var checkDirectoryHasSubdirectory: Bool
-    /// Contains warnings about files in `genconf/` that are ignored or must not be there.
+    /// Warnings about files that are ignored or must not be there.
     package var warnings: [Finding] = []
 
-    /// Returns the files under the paths at which DC/OS's installer expects them, such as
-    /// `genconf/config.yaml`.
+    /// The files under the paths that DC/OS's installer expects, such as `genconf/config.yaml`.
     package var asInstallerSees: GenconfContents {
       let pairs = files.map { ("genconf/" + $0.key, $0.value) } + [("genconf/config.yaml", config)]
       return GenconfContents(
@@ -52,15 +48,14 @@ package struct GenconfDirectory: Sendable {
         checkDirectoryHasSubdirectory: checkDirectoryHasSubdirectory)
     }
 
-    /// Evaluates the configuration for the given cluster in the same way as the DC/OS installer
-    /// would.
+    /// Evaluates the configuration for a cluster as the DC/OS installer would.
     package func evaluated(for cluster: ClusterSpec) -> EvaluatedGenconf {
       EvaluatedGenconf(
         config: config, file: configPath, contents: asInstallerSees, for: cluster)
     }
   }
 
-  /// Reads the files that `up` needs. Throws a `configuration` error that lists every missing file.
+  /// Reads the files that `up` needs, or throws an error that lists every missing one.
   package func read() throws(ForgeError) -> GenconfFiles {
     var contents = try self.contents()
     guard let script = DetectScripts(contents.config).ipDetect(among: contents.asInstallerSees)
@@ -73,22 +68,21 @@ package struct GenconfDirectory: Sendable {
     return files
   }
 
-  /// Reads a cluster's genconf files, and fills in the parameters that are derived from its nodes.
-  /// The result is not validated.
+  /// Reads a cluster's files and fills in the parameters derived from its nodes, without
+  /// validation.
   package static func filled(for cluster: ClusterSpec) throws(ForgeError) -> GenconfFiles {
     let files = try GenconfDirectory(of: cluster).read()
     return files.with(
       config: FilledGenconf(config: files.config, file: "", cluster: cluster).config)
   }
 
-  /// This is true if there is no configuration file, not even one with a similar name.
+  /// Whether there is no configuration file, not even one with a similar name.
   package var isAbsent: Bool {
     Self.configNames.allSatisfy { !exists($0) && SimilarFiles.beside(path + "/" + $0).isEmpty }
   }
 
-  /// Reads the directory for evaluation. A missing `ip-detect` is not an error here, because the
-  /// evaluation reports it. Throws a `configuration` error unless there is exactly one
-  /// configuration file.
+  /// Reads the directory, which must have exactly one configuration file. A missing `ip-detect` is
+  /// left for the evaluation to report.
   package func contents() throws(ForgeError) -> Contents {
     let faults = configFaults
     guard faults.isEmpty, let name = Self.configNames.first(where: exists) else {
@@ -121,8 +115,8 @@ package struct GenconfDirectory: Sendable {
       } + (files["check_bins/pkginfo.json"] == nil ? [] : [packageFileFinding]))
   }
 
-  /// Returns the problem to report if `genconf/check_bins` contains a `pkginfo.json`. See
-  /// `make_custom_check_bins_package` in DC/OS's `gen/build_deploy/bash.py`.
+  /// The finding for a `pkginfo.json` in `check_bins`. See `make_custom_check_bins_package` in
+  /// DC/OS's `gen/build_deploy/bash.py`.
   private var packageFileFinding: Finding {
     Finding(
       id: "check-bins-pkginfo", severity: .error,
@@ -130,7 +124,7 @@ package struct GenconfDirectory: Sendable {
       hint: "remove it: DC/OS adds that file itself")
   }
 
-  /// Lists the files whose names resemble an expected file's name, each with that expected name.
+  /// The files whose names resemble an expected name.
   private var similarNames: [(name: String, wanted: String)] {
     (Self.configNames + ["ip-detect", "check_bins"]).flatMap { wanted in
       SimilarFiles.beside(path + "/" + wanted).filter { !NumberedCopy.isCopy($0) }.map {
@@ -139,8 +133,7 @@ package struct GenconfDirectory: Sendable {
     }
   }
 
-  /// Returns the files that `init` writes to a new genconf directory and that this directory lacks.
-  /// Either `cluster.yaml` or `config.yaml` counts as the configuration file.
+  /// The files that `init` writes and that this directory lacks.
   package var missing: [ShippedGenconf.File] {
     ShippedGenconf.starter.filter { file in
       let names = Self.configNames.contains(file.name) ? Self.configNames : [file.name]
@@ -169,10 +162,8 @@ package struct GenconfDirectory: Sendable {
     )
   }
 
-  /// Returns the names of additional files that the configuration refers to. These are the scripts
-  /// that its parameters name, and any file that its text mentions as `genconf/NAME`. The latter
-  /// are included because the nodes have recorded them among the inputs to their DC/OS
-  /// configuration.
+  /// Returns the scripts that the parameters name, and any file that the text mentions as
+  /// `genconf/NAME`, because the nodes have recorded those among the inputs to their configuration.
   private func named(in config: [UInt8]) -> [String] {
     let text = String(decoding: config, as: UTF8.self)
     let mentioned = ((try? names(under: "")) ?? []).filter { text.contains("genconf/\($0)") }
@@ -191,7 +182,6 @@ package struct GenconfDirectory: Sendable {
       && isDirectory
   }
 
-  /// Returns the sorted names in a subdirectory, or an empty array if it does not exist.
   private func names(under directory: String) throws(ForgeError) -> [String] {
     guard directory.isEmpty || exists(directory) else { return [] }
     do {

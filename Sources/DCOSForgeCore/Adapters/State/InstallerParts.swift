@@ -6,20 +6,20 @@ import Glibc
 import Subprocess
 import SystemPackage
 
-/// Stores the packages from which `recover-installer` rebuilds a DC/OS installer, in a directory
-/// next to the future installer file. Each `ID.tar.xz` has an `ID.tar.xz.done` file with the digest
-/// of the package's files and the archive's checksum. A later run therefore reuses exactly the
-/// packages that are complete and unchanged.
+/// The packages from which `recover-installer` rebuilds an installer, in a directory next to it.
+///
+/// Each `ID.tar.xz` has an `ID.tar.xz.done` with the digest of the package's files and the
+/// archive's checksum, so a later run reuses exactly the packages that are complete and unchanged.
 package final class InstallerParts: Sendable {
-  /// Receives the next bytes of a tar archive.
+  /// A function that receives the next bytes of a tar archive.
   package typealias Writer = @Sendable ([UInt8]) async throws(ForgeError) -> Void
 
   package let directory: String
   private let path: String
   private let lock: FileDescriptor
 
-  /// Prepares a working directory for assembling an installer at `path`. Throws a `refused` error
-  /// if `path` already exists, and a `locked` error if another run is writing it.
+  /// Prepares the directory for an installer at `path`. Throws if that exists or another run is
+  /// writing it.
   package init(for path: String) throws(ForgeError) {
     self.path = path
     directory = path + ".dcosforge-partial"
@@ -53,8 +53,7 @@ package final class InstallerParts: Sendable {
 
   package func removeIfEmpty() { unsafe rmdir(directory) }
 
-  /// Returns the checksum of a DC/OS package's archive if an earlier `recover-installer` run has
-  /// stored it completely, and nil otherwise.
+  /// Returns the checksum of a package's archive if an earlier run has stored it completely.
   package func finished(_ package: ComparedPackage) -> SHA256Sum? {
     let archive = "\(directory)/\(package.id.archivePath)"
     guard let note = try? String(contentsOfFile: archive + ".done", encoding: .utf8),
@@ -63,8 +62,7 @@ package final class InstallerParts: Sendable {
     return note == "\(package.digest) \(sum)" ? sum : nil
   }
 
-  /// Throws a `configuration` error unless there is enough space for both the packages and the
-  /// assembled installer.
+  /// Throws unless there is space for both the packages and the assembled installer.
   package func checkSpace(for missing: [ComparedPackage], of all: [ComparedPackage])
     throws(ForgeError)
   {
@@ -77,8 +75,7 @@ package final class InstallerParts: Sendable {
       next: [.external(.changeArguments, "free up space, or name a file on another file system")])
   }
 
-  /// Compresses and stores the tar archive that `read` writes, and returns the checksum of the
-  /// compressed file.
+  /// Compresses and stores the tar archive that `read` writes, and returns the file's checksum.
   package func add(
     _ package: ComparedPackage, read: (@escaping Writer) async throws(ForgeError) -> Void
   ) async throws(ForgeError) -> SHA256Sum {
@@ -97,8 +94,7 @@ package final class InstallerParts: Sendable {
     }
   }
 
-  /// Writes the recovered DC/OS installer from its shell script and the downloaded packages,
-  /// deletes those packages, and returns the installer's checksum and size.
+  /// Writes the installer from its script and the packages, and then deletes the packages.
   package func assemble(
     _ sums: [(id: PackageID, sum: SHA256Sum)], script: (_ payload: SHA256Sum) -> String
   ) async throws(ForgeError) -> (sum: SHA256Sum, size: ByteCount) {

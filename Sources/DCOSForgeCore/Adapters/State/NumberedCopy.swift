@@ -1,12 +1,13 @@
 package import ForgeModel
 internal import FoundationEssentials
 
-/// Keeps a copy of a file that `--force` replaces, named in the style of `cp --backup=numbered`.
+/// A copy of a file that `--force` replaces, named in the style of `cp --backup=numbered`.
 package enum NumberedCopy {
-  /// Copies a regular file to `PATH.~N~` and returns the copy's path. Returns nil if the file does
-  /// not exist, or if it already equals `content`. Throws a `configuration` error if the copy
-  /// fails. The copy of `check_bins/NAME` is `check_bins.NAME.~N~`, because DC/OS packages and
-  /// hashes every file in that directory (`gen/build_deploy/bash.py`).
+  /// Copies a file to `PATH.~N~` and returns that path, or nil if it is missing or equals
+  /// `content`.
+  ///
+  /// The copy of `check_bins/NAME` is `check_bins.NAME.~N~`, because DC/OS packages and hashes
+  /// every file in that directory (`gen/build_deploy/bash.py`).
   package static func keep(_ path: String, unlessItIs content: [UInt8]?) throws(ForgeError)
     -> String?
   {

@@ -6,22 +6,20 @@ import ForgeSupport
 internal import FoundationEssentials
 internal import Glibc
 
-/// Contains the runs that are recorded in a cluster's journal.
+/// The runs in a cluster's journal.
 package struct RunHistory: Sendable {
-  /// Describes how a run ended, or that it is still in progress.
   package enum Ending: Hashable, Sendable {
     case ended(ExitStatus)
     case running
-    /// The run's process was killed, or the workstation went down.
+    /// A run whose process was killed, or whose workstation went down.
     case killed
   }
 
-  /// These are the runs in the journal, in the order in which they started.
+  /// The runs, in the order in which they started.
   package let runs: [PastRun]
-  /// Contains messages about the parts of the journal that were not read, such as unreadable lines
-  /// or a skipped beginning.
+  /// Messages about the parts of the journal that were not read.
   package let gaps: [String]
-  /// This is true if a run held the cluster's lock when the journal was read.
+  /// Whether a run held the cluster's lock when the journal was read.
   package let isHeld: Bool
 
   package init(_ events: [Event], gaps: [String] = [], isHeld: Bool = false) {
@@ -30,8 +28,7 @@ package struct RunHistory: Sendable {
     self.isHeld = isHeld
   }
 
-  /// Returns the run with the given number, or the latest run if `number` is nil. Throws a
-  /// `configuration` error if there is no such run.
+  /// Returns the numbered run, or the latest if `number` is nil.
   package func run(_ number: Int?) throws(ForgeError) -> PastRun {
     guard let last = runs.last else {
       throw ForgeError(
@@ -52,18 +49,17 @@ package struct RunHistory: Sendable {
     return isHeld && run.number == runs.count ? .running : .killed
   }
 
-  /// Returns the most recent finished run of the same command before `run`, for comparison.
+  /// Returns the last finished run of the same command before `run`.
   package func predecessor(of run: PastRun) -> PastRun? {
     runs.prefix(max(0, run.number - 1)).last { $0.command == run.command && $0.status != nil }
   }
 }
 
 extension RunHistory {
-  /// Duration estimates use no more than this many recent runs, because older ones may belong to a
-  /// different cluster.
+  /// The most runs that an estimate uses, because older ones may belong to a different cluster.
   private static let estimateRunCount = 10
 
-  /// Estimates the plan's duration from recent runs. Returns nil if they do not allow an estimate.
+  /// Estimates the plan's duration from recent runs.
   package func estimate(_ plan: Plan, of spec: ClusterSpec) -> RunEstimate? {
     let past = runs.filter { $0.status != nil && $0.planned > 0 }.suffix(Self.estimateRunCount)
     return RunEstimate(plan, of: spec, from: past.map(\.records))
@@ -71,8 +67,7 @@ extension RunHistory {
 }
 
 extension StateDirectory {
-  /// Reads the journal. Throws a `configuration` error if the file cannot be read, or has an unsafe
-  /// owner or permissions.
+  /// Reads the journal, which must have a safe owner and permissions.
   package func history() throws(ForgeError) -> RunHistory {
     var reader = JournalReader(path: journalPath)
     return try history(with: &reader)
@@ -97,7 +92,7 @@ extension StateDirectory {
     return RunHistory(events, gaps: gaps, isHeld: isHeld)
   }
 
-  /// Returns true if a run on this workstation holds the cluster's lock. This reads `/proc/locks`,
+  /// Whether a run on this workstation holds the cluster's lock. It is read from `/proc/locks`,
   /// because trying to take the lock could shut out a run that is starting at the same moment.
   package var isHeld: Bool {
     var facts = stat()
@@ -111,8 +106,7 @@ extension StateDirectory {
 }
 
 extension PastRun {
-  /// Reconstructs the run's step records from its events. Finished steps come first, followed by
-  /// the steps that were interrupted.
+  /// The step records that the events imply: finished steps first, then interrupted ones.
   package var records: [StepRecord] {
     var open: [StepID: (step: PlannedStep, started: Duration)] = [:]
     var records: [StepRecord] = []

@@ -1,10 +1,10 @@
 internal import FoundationEssentials
 import SystemPackage
 
-/// Finds files whose names are probably misspellings of an expected name.
+/// Files whose names are probably misspellings of an expected name.
 enum SimilarFiles {
-  /// Returns the names in the same directory that differ from `path` only in case, separators or a
-  /// common extension. Examples are `dcosforge.yml`, `Config.yaml.txt` and `ip_detect.sh`.
+  /// Returns the names next to `path` that differ only in case, separators or a common extension,
+  /// such as `dcosforge.yml`, `Config.yaml.txt` and `ip_detect.sh`.
   static func beside(_ path: String) -> [String] {
     let path = FilePath(path)
     guard let name = path.lastComponent?.string else { return [] }
@@ -15,7 +15,6 @@ enum SimilarFiles {
     return (names ?? []).filter { $0 != name && normalizedName(of: $0) == wanted }.sorted()
   }
 
-  /// Returns `advice`, preceded by a "did you mean" suggestion if a similarly named file exists.
   static func advice(for path: String, else advice: String) -> String {
     beside(path).first.map { "did you mean \($0)? Otherwise: \(advice)" } ?? advice
   }

@@ -4,17 +4,17 @@ import ForgeSupport
 import FoundationEssentials
 internal import SystemPackage
 
-/// Reads the CA certificates and scripts that the cluster file names.
+/// The CA certificates and scripts that the cluster file names.
 package struct SiteFiles: Sendable {
-  /// Maps the path of each usable file to its contents.
+  /// The contents of each usable file, by path.
   package private(set) var texts: [String: String] = [:]
-  /// Contains one `configuration` error for each file that cannot be used.
+  /// One error for each file that cannot be used.
   package private(set) var errors: [ForgeError] = []
   private var contentWarnings: [ForgeError] = []
-  /// Lists the latest expiry among each file's certificates, in seconds since 1970.
+  /// The latest expiry among each file's certificates, in Unix seconds.
   private var expiries: [(path: String, seconds: Int64)] = []
 
-  /// A file may have at most this many bytes.
+  /// The most bytes in a file.
   private static let sizeLimit = 1 << 20
 
   package init(_ site: SiteSpec) {
@@ -26,8 +26,8 @@ package struct SiteFiles: Sendable {
     }
   }
 
-  /// Returns warnings about files that are usable but probably wrong. `now` is in milliseconds
-  /// since 1970.
+  /// Returns warnings about files that are usable but probably wrong. `now` is in Unix
+  /// milliseconds.
   package func warnings(at now: Int64) -> [ForgeError] {
     contentWarnings
       + expiries.filter { $0.seconds < now / 1000 }.map {
@@ -53,8 +53,7 @@ package struct SiteFiles: Sendable {
     return text
   }
 
-  /// Returns only the PEM certificates in the file, so that nothing else in it is sent to the
-  /// nodes.
+  /// Returns only the file's PEM certificates, so that nothing else is sent to the nodes.
   private mutating func certificates(at path: String) throws(ForgeError) -> String {
     func fault(_ summary: String, _ cause: Cause) -> ForgeError {
       ForgeError(
@@ -98,8 +97,8 @@ package struct SiteFiles: Sendable {
 
   private typealias Cause = (text: String, advice: String)
 
-  /// Describes an object that is not a PEM certificate, with a command to convert it. `form` is the
-  /// openssl option for the file's encoding.
+  /// Describes an object that is not a PEM certificate. `form` is openssl's option for its
+  /// encoding.
   private static func cause(_ object: DERObject, form: String) -> Cause {
     let (name, command) =
       switch object {
@@ -137,8 +136,7 @@ package struct SiteFiles: Sendable {
     return (hiddenCharacter(in: text) { !$0.isASCII } ?? lost, "export it again")
   }
 
-  /// Describes the first character that matches `isWanted` and is invisible or resembles ASCII.
-  /// Comment lines are skipped.
+  /// Describes the first wanted character outside comments that is invisible or resembles ASCII.
   private static func hiddenCharacter(in text: String, where isWanted: (Unicode.Scalar) -> Bool)
     -> String?
   {
@@ -150,8 +148,7 @@ package struct SiteFiles: Sendable {
     return nil
   }
 
-  /// Decodes UTF-8 text, removes any byte order mark, and converts CRLF to LF. Returns nil if the
-  /// bytes are not valid UTF-8.
+  /// Decodes valid UTF-8 without any byte order mark, and converts CRLF to LF.
   private static func text(_ bytes: [UInt8]) -> String? {
     let plain = bytes.trimmingPrefix(SavedText.byteOrderMark).replacing([0x0D, 0x0A], with: [0x0A])
     return String(validating: plain, as: UTF8.self)

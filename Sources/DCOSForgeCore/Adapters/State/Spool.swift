@@ -2,20 +2,17 @@ package import ForgeModel
 internal import FoundationEssentials
 package import SystemPackage
 
-/// Buffers bytes that must be read several times, such as once for each node. They are stored in an
-/// unlinked temporary file, which disappears when the process exits.
+/// An unlinked temporary file for bytes that are read several times, such as once for each node.
 package final class Spool: Sendable {
   package let file: FileDescriptor
 
   private static let pieceSize = 256 * 1024
 
-  /// Returns `$TMPDIR`, or else `/var/tmp`, which is on disk and not in memory.
+  /// `$TMPDIR`, or else `/var/tmp`, which is on disk and not in memory.
   package static var directory: String {
     ProcessInfo.processInfo.environment["TMPDIR"] ?? "/var/tmp"
   }
 
-  /// Creates an empty temporary file to buffer data in. This initializer and all methods throw a
-  /// `configuration` error on failure.
   package init() throws(ForgeError) {
     let directory = Self.directory
     let path = "\(directory)/dcosforge-\(UUID())"
@@ -39,7 +36,7 @@ package final class Spool: Sendable {
     }
   }
 
-  /// Appends everything that can be read from `source`, up to the end of the file.
+  /// Appends the rest of `source`.
   package func take(_ source: FileDescriptor) throws(ForgeError) {
     while true {
       let piece: [UInt8]
@@ -55,8 +52,7 @@ package final class Spool: Sendable {
     }
   }
 
-  /// Returns a source that reads the spool from its beginning. The spool must outlive all readers
-  /// of that source.
+  /// Returns a source that reads from the beginning. The spool must outlive all its readers.
   package func content() throws(ForgeError) -> ByteSource {
     do {
       return .file(

@@ -2,17 +2,15 @@ import ForgeKeys
 package import ForgeModel
 internal import FoundationEssentials
 
-/// These methods distinguish clusters that have the same name on different hypervisors. Such
-/// clusters share a state directory. Each has its own node generations (the counters that a wipe
-/// increments), so that a wipe of one cluster does not affect the other.
+/// Support for clusters of the same name on different hypervisors. They share a state directory,
+/// but each has its own generations, so that a wipe of one does not affect the other.
 extension StateDirectory {
-  /// Records one hypervisor on which dcosforge has changed a cluster that uses this state
-  /// directory.
+  /// A hypervisor on which dcosforge has changed a cluster that uses this state directory.
   private struct Entry {
-    /// This number, starting at 1, distinguishes the cluster from others with the same name.
+    /// The cluster's number among those of the same name, starting at 1.
     var cluster: Int
     var uri: String
-    /// Identifies the hypervisor independently of the URI that is used to reach it.
+    /// The hypervisor's identity, independent of the URI that reaches it.
     var host: String
   }
 
@@ -29,9 +27,7 @@ extension StateDirectory {
     }
   }
 
-  /// Returns this state directory, set to the one of several same-named clusters that runs on the
-  /// hypervisors of `spec`. If the directory lists none of those hypervisors, the first cluster
-  /// with this name is selected.
+  /// Returns the directory set to the cluster on the hypervisors of `spec`, or else to the first.
   package func selecting(_ spec: ClusterSpec) throws(ForgeError) -> StateDirectory {
     var directory = self
     let uris = spec.hypervisors.map(\.uri)
@@ -39,16 +35,15 @@ extension StateDirectory {
     return directory
   }
 
-  /// Returns the cluster's hypervisor URIs that the state directory does not list yet.
+  /// Returns the cluster's hypervisor URIs that are not recorded yet.
   package func unrecorded(of spec: ClusterSpec) throws(ForgeError) -> [String] {
     let known = Set(try entries().map(\.uri))
     return spec.hypervisors.map(\.uri).filter { !known.contains($0) }
   }
 
-  /// Adds the cluster's new hypervisors to the list in the state directory. `hostNames` maps each
-  /// URI to its hypervisor's host name. A cluster that shares no hypervisor with a listed cluster
-  /// of the same name gets a copy of the first such cluster's node generations (wipe counters),
-  /// because it has been using those so far.
+  /// Records new hypervisors, given as host names by URI. A cluster that shares none with a
+  /// recorded one gets a copy of the first cluster's generations, because it has been using those
+  /// so far.
   package func record(_ hostNames: [String: String], of spec: ClusterSpec) throws(ForgeError) {
     guard !hostNames.isEmpty else { return }
     let old = try entries()

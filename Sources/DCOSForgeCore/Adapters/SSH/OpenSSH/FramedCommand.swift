@@ -1,12 +1,11 @@
 import ForgeModel
 import ForgePorts
 
-/// Tracks the output of one command that runs through OpenSSH, and extracts its result from the
-/// start and end markers.
+/// The output of a command that runs through OpenSSH, and the result in its markers.
 struct FramedCommand {
   let request: CommandRequest
   var result: Result<CommandOutcome, ForgeError>?
-  /// This is the time from launching `ssh` until the remote command started.
+  /// The time from launching `ssh` until the remote command started.
   var loginTime = Duration.zero
   private let endpoint: NodeEndpoint
   private var frames: (output: FrameReader, error: FrameReader)
@@ -23,24 +22,21 @@ struct FramedCommand {
   var processID: Int32? { frames.output.processID }
   var hasStarted: Bool { frames.output.hasBegun }
 
-  /// Returns the end of the command's output for use in error messages. Standard output is included
-  /// only if the request allows it.
+  /// The end of the command's output, for error messages.
   var tail: String { SSHErrors.oneLine(String(decoding: recent, as: UTF8.self)) }
 
-  /// Returns the error output of `ssh` itself, or nil once the remote command has started.
+  /// The error output of `ssh` itself, or nil once the remote command has started.
   var diagnostics: String? {
     hasStarted ? nil : String(decoding: frames.error.noise, as: UTF8.self)
   }
 
-  /// Returns what the node's shell printed, for the error message when a command ends without an
-  /// exit status.
+  /// The output of the node's shell, which explains a command that ends without an exit status.
   var shellOutput: String {
     let noise = frames.output.noise + [0x0A] + frames.error.noise + [0x0A] + recent
     return SSHErrors.oneLine(String(decoding: noise, as: UTF8.self))
   }
 
-  /// Consumes a chunk of output from `ssh`, and returns the part that the remote command itself
-  /// printed, if any.
+  /// Consumes a chunk from `ssh`, and returns the part that the remote command printed.
   mutating func take(_ chunk: OutputChunk) throws(ForgeError) -> OutputChunk? {
     let (body, isError): ([UInt8], Bool)
     switch chunk {

@@ -1,26 +1,23 @@
 package import ForgeModel
 
-/// Guesses how to log in to the other nodes of a cluster, based on the login to one of them. Mesos
-/// identifies nodes by address, so the ssh_config settings for the first node's host alias do not
-/// apply to the others. Those settings, and the user and port from the command line, are only a
-/// guess. Settings that the operator's ssh_config has for a node take precedence.
+/// A guess of how to log in to a cluster's other nodes, based on the login to the first one.
+///
+/// Mesos identifies nodes by address, so the ssh_config settings for the first node's host alias do
+/// not apply to the others. Those settings, and the user and port from the command line, yield to
+/// any that the ssh_config has for a node.
 package struct LoginGuess: Sendable {
-  /// This is the SSH login with all settings that were guessed from the first node's login. Its
-  /// host is empty.
+  /// The login with all guessed settings and an empty host.
   package private(set) var common: OperatorLogin
-  /// This is the SSH login without the settings that were guessed from the first node's login.
+  /// The login without the guessed settings.
   private var plain: OperatorLogin
-  /// Contains the settings that the ssh_config applies to every host.
+  /// The settings that the ssh_config applies to every host.
   private let general: [String: [String]]
-  /// Lists the identity files after the first one that ssh_config gives for the first node's host
-  /// alias. They are kept separately because a login in a cluster file can name only one.
+  /// The first node's further identity files. A login in a cluster file can name only one.
   private var otherKeys: [String] = []
 
-  /// At most this many `ssh -G` processes run concurrently.
   private static let maxConcurrentQueries = 8
 
-  /// Derives the guess from the login to the first node. Throws a `configuration` error if `ssh`
-  /// rejects its configuration.
+  /// Derives the guess from the first node's login. Throws if `ssh` rejects its configuration.
   package init(from login: OperatorLogin) async throws(ForgeError) {
     var common = login
     var plain = login
@@ -64,15 +61,13 @@ package struct LoginGuess: Sendable {
     return path.replacing(/%./) { tokens[$0.0].flatMap(\.self) ?? String($0.0) }
   }
 
-  /// Sets the jump host that the operator has specified for all nodes. The first node may itself be
-  /// that jump host.
+  /// Sets the jump host for all nodes, which may be the first node itself.
   package mutating func route(through jumpHost: String) {
     common.jumpHost = jumpHost
     plain.jumpHost = jumpHost
   }
 
-  /// Returns the logins to try for each host, in order. A user or port that a host already
-  /// specifies is preserved.
+  /// Returns the logins to try for each host, in order. A host's own user or port is preserved.
   package func logins(to hosts: [OperatorLogin]) async -> [[OperatorLogin]] {
     var all: [[OperatorLogin]] = []
     await withTaskGroup(of: (Int, [OperatorLogin]).self) { group in

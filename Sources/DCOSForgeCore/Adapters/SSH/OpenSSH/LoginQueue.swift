@@ -1,6 +1,5 @@
-/// Limits the number of concurrent OpenSSH logins. Each login costs about 30 ms of CPU time on the
-/// workstation, and a jump host's sshd starts dropping connections when ten are unauthenticated
-/// (`MaxStartups`).
+/// A limit on concurrent OpenSSH logins. Each costs about 30 ms of local CPU time, and a jump
+/// host's sshd starts dropping connections when ten are unauthenticated (`MaxStartups`).
 actor LoginQueue {
   private static let fewest = 6
   private static let usual = 16
@@ -10,12 +9,11 @@ actor LoginQueue {
   private var mayGrow = true
   private var running = 0
   private var waiting: [CheckedContinuation<Void, Never>] = []
-  /// This is a moving average of the duration of successful logins.
+  /// A moving average of the duration of successful logins.
   private var average = Duration.zero
 
-  /// Waits until another concurrent login is allowed, and returns the longest time for which the
-  /// caller should keep its slot. That time limit prevents a node that is down from blocking other
-  /// logins.
+  /// Waits for a slot, and returns how long the caller may keep it, so that a node that is down
+  /// does not block other logins.
   func enter() async -> Duration {
     if running < limit {
       running += 1
@@ -33,8 +31,7 @@ actor LoginQueue {
     }
   }
 
-  /// Records a successful login. While direct logins are fast, the concurrency limit grows to hide
-  /// network latency.
+  /// Records a successful login. Fast direct logins raise the limit, to hide network latency.
   func noteLogin(taking time: Duration, throughJumpHost: Bool) {
     average = average == .zero ? time : (average * 7 + time) / 8
     guard mayGrow, !throughJumpHost else { return }

@@ -4,11 +4,10 @@ import FoundationEssentials
 import Subprocess
 import SystemPackage
 
-/// Runs the operator's `ssh` to read its configuration and host keys, and interprets its error
-/// messages.
+/// The operator's `ssh`: its configuration, host keys and error messages.
 package enum OpenSSH {
-  /// Returns `-o` arguments for `more`, followed by settings that stop `ssh` from prompting and
-  /// from doing anything but run a command.
+  /// Returns `-o` arguments for `more`, and for settings that let `ssh` only run a command, without
+  /// prompting.
   static func options(_ more: [String]) -> [String] {
     let always = [
       "BatchMode=yes", "ClearAllForwardings=yes", "ForwardAgent=no", "ForwardX11=no",
@@ -24,7 +23,7 @@ package enum OpenSSH {
     return (try? await name.resolveExecutablePath(in: .inherit)).map(Executable.path) ?? name
   }
 
-  /// These options detach `ssh` from the terminal, so that dcosforge alone handles Ctrl-C and a
+  /// The options that detach `ssh` from the terminal, so that dcosforge alone handles Ctrl-C and a
   /// jump host's `ssh` cannot prompt.
   static var platformOptions: PlatformOptions {
     var options = PlatformOptions()
@@ -52,17 +51,16 @@ package enum OpenSSH {
 
   // MARK: host keys
 
-  /// Describes a host key that is not in known_hosts yet.
+  /// A host key that is not in known_hosts yet.
   package struct OfferedKey: Sendable {
     package let host: String
-    /// Contains the key type, followed by the fingerprint as `ssh-keygen -l` prints it.
+    /// The key type, followed by the fingerprint as `ssh-keygen -l` prints it.
     package let fingerprint: String
     fileprivate let lines: String
     fileprivate let file: String
   }
 
-  /// Fetches the key that a host offers, without attempting to log in. Returns nil if the host
-  /// offers none.
+  /// Fetches the key that a host offers, without attempting to log in.
   package static func offeredKey(of login: OperatorLogin) async throws(ForgeError) -> OfferedKey? {
     let path = FileManager.default.temporaryDirectory.path + "/dcosforge-host-key-\(UUID())"
     guard
@@ -128,16 +126,14 @@ package enum OpenSSH {
       .configuration, "ssh not found in PATH", next: [.install(.ssh)])
   }
 
-  /// Returns true if the error output of `ssh` shows that the connection ended before the node
-  /// responded. This happens when sshd drops the connection, or when the jump host or ProxyCommand
-  /// fails.
+  /// Returns whether the error output shows that the connection ended before the node responded, as
+  /// when sshd drops it, or the jump host or ProxyCommand fails.
   static func isConnectionDrop(_ said: some StringProtocol) -> Bool {
     said.contains("exchange_identification") || said.contains("Connection closed by UNKNOWN")
   }
 
-  /// Returns an error if the sshd of the node or of its jump host is deliberately dropping
-  /// connections, and nil otherwise. This runs `ssh -v`, because only that option shows sshd's
-  /// notice and is passed on to the jump host's `ssh`.
+  /// Returns an error if the sshd of the node or its jump host is deliberately dropping
+  /// connections. Only `ssh -v` shows sshd's notice and is passed on to the jump host's `ssh`.
   static func throttling(of endpoint: NodeEndpoint, login: [String]) async -> ForgeError? {
     guard let said = try? await run(["-v", "-S", "none"] + login + ["true"]).error,
       said.contains(SSHPenalty.notice)
@@ -145,8 +141,7 @@ package enum OpenSSH {
     return SSHErrors.throttled(endpoint, orItsJumpHost: said.contains("from ProxyJump"))
   }
 
-  /// Returns the lines of `ssh`'s error output that explain a failure, and omits those that only
-  /// say that the connection ended.
+  /// Returns the lines of error output that say more than that the connection ended.
   static func causes(in said: String) -> [Substring] {
     said.split(whereSeparator: \.isNewline).filter { line in
       !isConnectionDrop(line)
@@ -155,8 +150,7 @@ package enum OpenSSH {
     }
   }
 
-  /// Converts the error output of a failed `ssh` to a ``ForgeError``. `said` is nil if the remote
-  /// command had already started.
+  /// Interprets the error output of `ssh`, which is nil if the remote command had started.
   static func error(_ said: String?, _ endpoint: NodeEndpoint) -> ForgeError {
     guard let said else {
       return SSHErrors.lost(endpoint, SSHLibraryError(code: 0, text: "ssh exited"))

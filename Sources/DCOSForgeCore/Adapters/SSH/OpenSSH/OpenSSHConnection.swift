@@ -3,8 +3,7 @@ import ForgePorts
 import ForgeSupport
 import Subprocess
 
-/// Connects to one node through OpenSSH. Each command runs in its own `ssh` process, and all of
-/// them share one multiplexed login.
+/// A connection to a node, with one `ssh` process per command and one multiplexed login.
 final class OpenSSHConnection: CommandChannel {
   let endpoint: NodeEndpoint
   private let login: [String]
@@ -15,7 +14,7 @@ final class OpenSSHConnection: CommandChannel {
   private let state = Locked((failure: ForgeError?.none, hasLoggedIn: false))
 
   private static let hangUpTimeout = Duration.seconds(2)
-  /// A login that sshd drops is attempted at most this many times.
+  /// The most attempts at a login that sshd drops.
   private static let attempts = 8
 
   init(
@@ -40,8 +39,7 @@ final class OpenSSHConnection: CommandChannel {
   /// Makes further commands fail. The shared `ssh` login exits by itself once it has been idle.
   func close() async { state.withLock { $0.failure = $0.failure ?? SSHErrors.closed(endpoint) } }
 
-  /// Runs a command, and logs in first if necessary. The request's timeout begins only when the
-  /// command starts.
+  /// Runs a command, logging in first if necessary. Its timeout begins only when it starts.
   func perform(
     _ request: CommandRequest, input: InputReader?, output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome {
@@ -92,8 +90,7 @@ final class OpenSSHConnection: CommandChannel {
     }
   }
 
-  /// Converts the error output of `ssh` to an error. A refused login is recorded, so that it is not
-  /// repeated immediately.
+  /// Interprets the error output of `ssh`, and records a refusal so that it is not retried at once.
   private func failure(_ said: String?) -> ForgeError {
     let error = OpenSSH.error(said, endpoint)
     let isRefusal = [.loginRefused, .hostKeyUnknown, .hostKeyChanged].contains(error.code)
@@ -105,7 +102,7 @@ final class OpenSSHConnection: CommandChannel {
     return error
   }
 
-  /// Runs `ssh` once. If `ssh` itself failed, the returned command's `result` is nil.
+  /// Runs `ssh` once. The command's `result` is nil if `ssh` itself failed.
   private func run(
     _ request: CommandRequest, _ options: [String], _ input: InputReader?, _ output: OutputHandler?,
     starting: () -> Void = {}
@@ -140,12 +137,10 @@ final class OpenSSHConnection: CommandChannel {
     return command
   }
 
-  /// Represents the place that one SSH login occupies among the limited number of logins that may
-  /// run concurrently.
+  /// A login's place among the limited number that may run concurrently.
   private struct Slot {
     private let queue: LoginQueue
-    /// This is the longest time for which the login may occupy its place among the limited number
-    /// of concurrent logins. It is nil once that place has been released.
+    /// The longest time for which the login may keep the slot, or nil once it is released.
     private(set) var slotTimeout: Duration?
     let taken = ContinuousClock.now
 
@@ -160,8 +155,7 @@ final class OpenSSHConnection: CommandChannel {
   }
 
   private enum Event: Sendable {
-    /// `ssh` has printed a chunk of output. Reading pauses until `resume` is signaled, which keeps
-    /// memory use bounded.
+    /// A chunk of output. Reading pauses until `resume` is signaled, which bounds memory use.
     case printed(OutputChunk, resume: AsyncStream<Void>.Continuation)
     case streamEnded, needsInput, loginIsSlow, loginTimedOut, timedOut
   }
@@ -258,8 +252,8 @@ final class OpenSSHConnection: CommandChannel {
     sink.yield(.streamEnded)
   }
 
-  /// Writes a chunk to the command's standard input. Write errors are ignored, because a command
-  /// that does not read all of its input still has a result.
+  /// Writes to standard input. Errors are ignored, because a command that does not read all of its
+  /// input still has a result.
   private static func write(
     _ chunk: InputChunk, to writer: StandardInputWriter, _ sink: AsyncStream<Event>.Continuation
   ) async {
@@ -267,8 +261,7 @@ final class OpenSSHConnection: CommandChannel {
     if isWritten, !chunk.isLast { sink.yield(.needsInput) } else { try? await writer.finish() }
   }
 
-  /// Sends SIGHUP to the remote command. This is necessary because, without a terminal, sshd sends
-  /// no signal when its client disconnects.
+  /// Sends SIGHUP to the command, which sshd does not do on a disconnect without a terminal.
   private func hangUp(_ command: FramedCommand) async {
     guard !command.request.isControl, let group = command.processID,
       let line = try? RemoteCommand.hangUp(
@@ -284,7 +277,7 @@ final class OpenSSHConnection: CommandChannel {
 }
 
 extension CommandRequest {
-  /// Creates a request for a short internal command, whose output is limited to 64 KiB.
+  /// Creates a request for a short internal command.
   fileprivate static func framing(_ line: String, timeout: Duration) throws(ForgeError) -> Self {
     let nonce = RemoteCommand.nonce()
     return CommandRequest(

@@ -3,14 +3,14 @@ package import ForgeModel
 package import ForgePorts
 import Glibc
 
-/// Connects to the nodes of an imported cluster with the operator's own `ssh`, so that their agent,
-/// keys, certificates, jump hosts and known_hosts apply.
+/// A shell that reaches the nodes of an imported cluster with the operator's own `ssh`, so that
+/// their agent, keys, certificates, jump hosts and known_hosts apply.
 package struct OpenSSHShell: RemoteShell {
   private let directory: String
   private let queue = LoginQueue()
   private let refused: RefusedLogins
 
-  /// The control sockets of `ssh` are created in `directory`.
+  /// Creates a shell whose control sockets are in `directory`.
   package init(directory: String = "/tmp/dcosforge-\(getuid())") {
     self.init(directory: directory, refused: RefusedLogins())
   }
@@ -20,8 +20,7 @@ package struct OpenSSHShell: RemoteShell {
     self.refused = refused
   }
 
-  /// Returns a connection without logging in yet, because a separate login would cost an extra
-  /// `ssh` process for each node.
+  /// Returns a connection without logging in, which would cost an extra `ssh` process per node.
   package func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection {
