@@ -4,7 +4,7 @@ import ForgeSupport
 internal import FoundationEssentials
 
 extension StateDirectory {
-  /// Returns the cluster's keys, and creates and saves any that are missing. The nodes in `sparing`
+  /// Returns the cluster's keys, creating and saving any that are missing. The nodes in `sparing`
   /// may already have keys, so no new host key is saved for them, and no new user key is saved
   /// unless `sparing` is empty.
   package func keys(
@@ -16,9 +16,8 @@ extension StateDirectory {
     return keys
   }
 
-  /// Returns the keys that the cluster will have once each node has gone past its generation in
-  /// `current`, and saves the new host keys. No generation changes. known_hosts accepts both keys
-  /// of each node, because the run may end with either VM.
+  /// Saves and returns the keys for the generations after `current`, without changing a generation.
+  /// known_hosts accepts both keys of each node, because the run may end with either VM.
   package func nextKeys(
     for spec: ClusterSpec, past current: [NodeName: Int], sparing: Set<NodeName> = []
   ) throws(ForgeError) -> ClusterKeys {
@@ -53,23 +52,22 @@ extension StateDirectory {
     }
   }
 
-  /// Reads the cluster's keys without saving any, for commands that change nothing. Missing keys
-  /// are replaced by placeholders, and their nodes are listed in ``ClusterKeys/missing``.
+  /// Reads the cluster's keys without saving any. A missing key gets a placeholder, and its node is
+  /// listed in ``ClusterKeys/missing``.
   package func readKeys(
     for spec: ClusterSpec
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
     try keys(for: spec) { _ in false }
   }
 
-  /// Saves a user key that is about to be given to a VM, unless a user key has already been saved.
+  /// Saves a user key that is about to be given to a VM, unless one is already saved.
   package func save(userKey: KeyPair) throws(ForgeError) {
     guard try text(of: userKeyPath) == nil else { return }
     try PrivateFile.write(userKey.privateKeyFile.utf8, to: userKeyPath, replacing: false)
   }
 
-  /// Loads the keys, and generates any that are missing. A node whose key file is unusable gets an
-  /// error instead of a key. `saves` decides whether a node's newly generated host key is saved. It
-  /// is called with nil for the user key.
+  /// Loads the keys, and generates any that are missing. `saves` decides whether a node's new host
+  /// key is saved, and is called with nil for the user key.
   private func keys(
     for spec: ClusterSpec, saves: (NodeName?) -> Bool
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
@@ -115,8 +113,7 @@ extension StateDirectory {
     return (user, all)
   }
 
-  /// Deletes those of the nodes' host key and wipe counter files that are corrupt, so that they
-  /// count as missing from then on.
+  /// Deletes the nodes' corrupt host key and generation files, so that they count as missing.
   package func removeCorruptFiles(of nodes: [NodeSpec]) throws(ForgeError) {
     for node in nodes.map(\.name) {
       if let text = try text(of: generationPath(node)), Self.count(text) == nil {
@@ -132,16 +129,13 @@ extension StateDirectory {
     }
   }
 
-  /// Gives each node a new host key and a generation (wipe counter) beyond that of its existing VM.
-  /// `current` maps each node to the generation of that VM. The change is atomic across all nodes.
-  /// The new host keys are saved first. Renaming a single file with all new generations then
-  /// commits the change, after which each node's own generation file is updated.
+  /// Atomically gives each node a new host key and a generation past that of its VM in `current`.
+  /// The keys are saved first. Renaming one file with all new generations then commits the change.
   package func advanceGenerations(past current: [NodeName: Int]) throws(ForgeError) {
     try Self.deciding.withLock { (_) throws(ForgeError) in try commitGenerations(current) }
   }
 
-  /// This lock serializes changes to the nodes' generations (wipe counters), because `adopt`
-  /// advances those of several nodes concurrently.
+  /// A lock on changes to generations, which `adopt` makes for several nodes concurrently.
   private static let deciding = Locked(())
 
   private func commitGenerations(_ standing: [NodeName: Int]) throws(ForgeError) {
@@ -170,8 +164,7 @@ extension StateDirectory {
     return (next, try KeyPair.stored(at: hostKeyPath(node, next), comment: node.description))
   }
 
-  /// Copies the generations (wipe counters) from the commit file, which records a wipe of several
-  /// nodes at once, into each node's own file. The commit file is then removed.
+  /// Moves the generations from the commit file into each node's own file.
   private func applyCommittedGenerations() throws(ForgeError) {
     let committedGenerations = try committedGenerations()
     for node in committedGenerations.keys.sorted() {
@@ -181,9 +174,8 @@ extension StateDirectory {
     try? FileManager.default.removeItem(atPath: commitPath)
   }
 
-  /// Returns the nodes' new generations (wipe counters) from the commit file, which records a wipe
-  /// before each node's own file is updated. A corrupt commit file is treated as never committed.
-  /// This is safe because nothing acts on a change before the nodes' own files are updated.
+  /// Returns the generations in the commit file. A corrupt file counts as never committed, which is
+  /// safe because nothing acts on a change before the nodes' own files are updated.
   private func committedGenerations() throws(ForgeError) -> [NodeName: Int] {
     var counts: [NodeName: Int] = [:]
     for line in try text(of: commitPath)?.split(separator: "\n") ?? [] {
@@ -196,8 +188,7 @@ extension StateDirectory {
     return counts
   }
 
-  /// Resets the nodes' generations (wipe counters) to earlier values, whose host keys are still in
-  /// the state directory.
+  /// Resets the nodes to earlier generations, whose host keys are still saved.
   package func restore(generations: [NodeName: Int]) throws(ForgeError) {
     try make()
     try applyCommittedGenerations()
@@ -206,16 +197,14 @@ extension StateDirectory {
     }
   }
 
-  /// Saves the host key and generation (wipe counter) of a node's existing VM. The key is written
-  /// first, so that a saved generation always has its key.
+  /// Saves the host key and generation of a node's existing VM. The key is written first, so that a
+  /// saved generation always has its key.
   package func adopt(_ key: KeyPair, of node: NodeName, generation: Int) throws(ForgeError) {
     try make()
     try PrivateFile.write(key.privateKeyFile.utf8, to: hostKeyPath(node, generation))
     try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
   }
 
-  /// Returns the host key that was saved for the node at the given generation (wipe counter), or
-  /// nil if it is missing or unreadable.
   package func hostKey(of node: NodeName, generation: Int) -> KeyPair? {
     try? key(at: hostKeyPath(node, generation))
   }
@@ -236,8 +225,7 @@ extension StateDirectory {
     return max(own, committedGenerations ?? 1)
   }
 
-  /// Parses a node's generation (wipe counter). Returns nil unless the text is a valid generation
-  /// in canonical form.
+  /// Parses a generation, which must be in canonical form.
   private static func count(_ text: some StringProtocol) -> Int? {
     let digits = text.hasSuffix("\n") ? text.dropLast() : text[...]
     guard let count = Int(digits), String(count) == digits,

@@ -4,20 +4,19 @@ import ForgeSupport
 import Glibc
 import Subprocess
 
-/// Reads a plain or gzipped tar archive through GNU tar, without writing anything to disk.
+/// A plain or gzipped tar archive, read through GNU tar without writing to disk.
 struct Tarball {
   struct Member {
-    /// This is the first character of the mode in tar's listing, such as `-` for a regular file,
-    /// `d` for a directory or `l` for a link.
+    /// The first character of the mode in tar's listing, such as `-`, `d` or `l`.
     var type: Character
     var size: Int64
-    /// This is the member's path in the archive, without a leading `./` or a trailing `/`.
+    /// The path in the archive, without a leading `./` or a trailing `/`.
     var name: String
   }
 
   let path: String
 
-  /// This is true if the file begins with an uncompressed tar header, regardless of its extension.
+  /// Whether the file begins with an uncompressed tar header.
   var isPlain: Bool {
     let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return false }
@@ -26,7 +25,6 @@ struct Tarball {
     return unsafe pread(descriptor, &magic, 5, 257) == 5 && magic.elementsEqual("ustar".utf8)
   }
 
-  /// Calls `each` for every member as it is listed. If `each` throws, reading stops immediately.
   func list(_ each: (Member) throws(ForgeError) -> Void) async throws(ForgeError) {
     var pending: [UInt8] = []
     try await run(["-tv", "--numeric-owner", "--quoting-style=c"]) { (piece) throws(ForgeError) in

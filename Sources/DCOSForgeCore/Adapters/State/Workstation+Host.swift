@@ -2,10 +2,9 @@ package import ForgeModel
 internal import FoundationEssentials
 internal import Glibc
 
-/// These methods read facts about the local host that libvirt does not report.
+/// Facts about the local host that libvirt does not report.
 extension Workstation {
-  /// Returns the workstation's network interfaces, keyed by name. The result is empty if they
-  /// cannot be listed.
+  /// Returns the network interfaces by name, or none if they cannot be listed.
   static func currentInterfaces() -> [String: Interface] {
     var list: UnsafeMutablePointer<ifaddrs>?
     guard unsafe getifaddrs(&list) == 0 else { return [:] }
@@ -28,7 +27,6 @@ extension Workstation {
     return interfaces
   }
 
-  /// Returns the program that installs packages here, or apt if none is found.
   package static func packageManager(below root: String = "") -> PackageManager {
     func exists(_ path: String) -> Bool { FileManager.default.fileExists(atPath: root + path) }
     let release = (try? String(contentsOfFile: root + "/etc/os-release", encoding: .utf8)) ?? ""
@@ -42,8 +40,7 @@ extension Workstation {
     return exists("/usr/bin/yum") && !exists("/usr/bin/dnf") ? .yum : .dnf
   }
 
-  /// Detects missing programs, missing devices and occupied ports that would break a local libvirt
-  /// daemon. All paths are read relative to `root`.
+  /// Returns the defects that would break a local libvirt daemon.
   static func hostDefects(below root: String = "") -> Set<HostDefect> {
     func text(_ path: String) -> String? {
       try? String(contentsOfFile: root + path, encoding: .utf8)
@@ -84,7 +81,7 @@ extension Workstation {
     return Set(found.filter(\.value).keys)
   }
 
-  /// `/dev/net/tun` has major number 10 and minor number 200.
+  /// The device number of `/dev/net/tun`: major 10, minor 200.
   private static let tunDevice: dev_t = 0x0AC8
 
   /// Returns the ports that are bound to the wildcard address in a table such as `/proc/net/tcp`.

@@ -4,8 +4,7 @@ internal import Glibc
 internal import Subprocess
 
 extension Workstation {
-  /// Reads the workstation's programs, routes and network interfaces. Clock synchronization is not
-  /// checked.
+  /// Reads the workstation's programs, routes and network interfaces, but not its clock.
   package static func current() async -> Workstation {
     var missing: Set<Program> = []
     for program in Program.allCases {
@@ -20,8 +19,7 @@ extension Workstation {
     return workstation
   }
 
-  /// Returns ``current()`` plus the facts that only `doctor` needs: host defects, NAT rules and
-  /// clock synchronization.
+  /// Returns ``current()`` plus the facts that only `doctor` needs.
   package static func examined() async -> Workstation {
     var workstation = await current()
     workstation.hostDefects = hostDefects()
@@ -29,8 +27,7 @@ extension Workstation {
     return await workstation.withClock()
   }
 
-  /// Returns an error unless the temporary directory has room for several seed images, which are
-  /// built concurrently.
+  /// Returns an error unless there is room to build several seed images at once.
   private static func temporaryDirectoryFault() -> ForgeError? {
     let path = FileManager.default.temporaryDirectory.path
     return DirectoryInfo(path: path).obstacleToWriting(.mebibytes(4)).map {
@@ -41,8 +38,7 @@ extension Workstation {
     }
   }
 
-  /// Returns the rules of iptables and nftables. Returns nil unless the process runs as root,
-  /// because only root can list them.
+  /// Returns the rules of iptables and nftables, which only root can list.
   private static func firewallRules() async -> String? {
     let listings = [
       ["iptables", "-w", "-t", "nat", "-S"], ["iptables", "-w", "-S"],
@@ -59,8 +55,6 @@ extension Workstation {
     return rules
   }
 
-  /// Returns a copy that also records whether the clock is synchronized, according to
-  /// `timedatectl`.
   package func withClock() async -> Workstation {
     var workstation = self
     let answer = try? await Subprocess.run(
@@ -75,13 +69,13 @@ extension Workstation {
   }
 }
 
-/// Inspects a path on the workstation's file system. The path does not need to exist yet.
+/// A path on the workstation's file system, which need not exist yet.
 package struct DirectoryInfo {
   let path: String
 
   package init(path: String) { self.path = path }
 
-  /// Lists the existing directories along the path, from the root down.
+  /// The existing directories along the path, from the root down.
   private var ancestors: [String] {
     var directories = ["/"]
     for part in path.split(separator: "/") {
@@ -94,18 +88,18 @@ package struct DirectoryInfo {
 
   var nearest: String { ancestors.last ?? "/" }
 
-  /// Lists the path components that do not exist yet.
+  /// The path components that do not exist yet.
   private var missing: [String] {
     path.split(separator: "/").dropFirst(ancestors.count - 1).map(String.init)
   }
 
-  /// Returns the path with symbolic links resolved.
+  /// The path with symbolic links resolved.
   package var resolved: String {
     let real = URL(filePath: nearest).resolvingSymlinksInPath().path
     return "/" + (real.split(separator: "/").map(String.init) + missing).joined(separator: "/")
   }
 
-  /// Returns the reason why not even root could create files at the path, or nil if there is none.
+  /// The reason why not even root could create files at the path.
   package var defect: String? {
     var file = stat()
     var system = statvfs()
@@ -122,7 +116,6 @@ package struct DirectoryInfo {
     return "\(nearest) is on a read-only file system"
   }
 
-  /// This is true if the directory exists and is owned by the current user.
   var isOwn: Bool {
     var facts = stat()
     return unsafe stat(path, &facts) == 0 && facts.st_uid == geteuid()
@@ -144,27 +137,23 @@ package struct DirectoryInfo {
     }
   }
 
-  /// Returns the reason why this process could not write `size` bytes at the path, or nil if it
-  /// could.
   func obstacleToWriting(_ size: ByteCount) -> String? {
     if let defect { return defect }
     guard isWritable else { return "it is not writable" }
     return room.map { $0 < size } == true ? "its file system is full" : nil
   }
 
-  /// Returns the reason why a local libvirt could not create a pool at the path. Returns nil if it
-  /// could, or if the hypervisor is remote.
+  /// Returns why a local libvirt could not create a pool here. A remote one is not checked.
   package func obstacleToPool(of hypervisor: HypervisorSpec) -> String? {
     guard hypervisor.isLocal else { return nil }
     let isDenied = hypervisor.isSession && !isWritable
     return defect ?? (isDenied ? "qemu:///session runs as this user, who cannot write there" : nil)
   }
 
-  /// This is true if this process can write to the path, or to its nearest existing ancestor.
+  /// Whether this process can write to the path, or to its nearest existing ancestor.
   package var isWritable: Bool { unsafe access(nearest, W_OK | X_OK) == 0 }
 
-  /// Returns the free space that is available to unprivileged users, or nil if it cannot be
-  /// determined.
+  /// The free space that is available to unprivileged users.
   package var room: ByteCount? {
     var facts = statvfs()
     guard unsafe statvfs(nearest, &facts) == 0 else { return nil }
@@ -173,9 +162,8 @@ package struct DirectoryInfo {
     return ByteCount(bytes: isTooMuch ? .max : Int64(clamping: bytes))
   }
 
-  /// Returns the first directory along the path whose mode denies access to the account, or nil if
-  /// there is none. `hasList` is true if that directory has an access control list, which may grant
-  /// access anyway.
+  /// Returns the first directory along the path whose mode denies access to the account. `hasList`
+  /// is true if it has an access control list, which may grant access anyway.
   package func barrier(for account: HostFacts.Account) -> (directory: String, hasList: Bool)? {
     guard account.user != 0 else { return nil }
     for directory in ancestors + DirectoryInfo(path: resolved).ancestors {
@@ -186,9 +174,8 @@ package struct DirectoryInfo {
     return nil
   }
 
-  /// Checks whether the file's mode denies reading or writing to the account. Returns nil if the
-  /// file does not exist, or if the account may both read and write it. Otherwise, returns whether
-  /// the file has an access control list, which may grant access anyway.
+  /// Returns nil unless the file's mode denies reading or writing to the account. Otherwise,
+  /// returns whether the file has an access control list, which may grant access anyway.
   package func deniesReadingOrWriting(to account: HostFacts.Account) -> Bool? {
     var facts = stat()
     guard account.user != 0, unsafe stat(path, &facts) == 0,

@@ -3,25 +3,22 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// Caches the Mesos agent list and limits how often it is fetched. Concurrent drains share one
-/// cache, because the list's size is O(nodes).
+/// A cache of the Mesos agent list, which concurrent drains share because its size is O(nodes).
 struct AgentListCache: Sendable {
   private struct State {
     var isFetching = false
     var latest: (list: AgentsReport, requested: Moment)?
   }
 
-  /// Returns how long to wait before fetching the list again. The delay grows with the number of
-  /// agents, as does the cost for the leader and for dcosforge.
+  /// Returns the delay before the next fetch, which grows with the list, as the fetch's cost does.
   private static func minimumAge(of list: AgentsReport) -> Duration {
     .seconds(1) + .milliseconds(40) * (list.agents?.count ?? 0)
   }
 
   private let state = Locked(State())
 
-  /// Returns the latest agent list that was requested at or after `earliest`, or nil if there is
-  /// none yet. Calls `fetch`, unless the cached list satisfies `isEnough`, the last request is too
-  /// recent, or a fetch is already in progress.
+  /// Returns the latest list that was requested at or after `earliest`. Calls `fetch` unless the
+  /// cached list `isEnough`, the last request is too recent, or a fetch is in progress.
   func latest(
     since earliest: Moment, _ clock: any ForgeClock, isEnough: (AgentsReport) -> Bool,
     fetch: () async throws(ForgeError) -> AgentsReport

@@ -3,31 +3,26 @@ package import ForgePorts
 import ForgeState
 import ForgeSupport
 
-/// Acquires and renews the lease on a cluster. At most one run across all workstations holds the
-/// lease, and only for as long as it keeps renewing it. `docs/architecture.md` explains the
-/// protocol.
+/// The lease on a cluster, which at most one run across all workstations holds, for as long as it
+/// keeps renewing it. `docs/architecture.md` explains the protocol.
 package struct ClusterLease: Sendable {
   package static let renewalInterval = Duration.seconds(5)
-  /// A run that has failed to renew its lease for this long starts no new operations until a
-  /// renewal succeeds.
+  /// The time without a renewal after which a run starts nothing new until a renewal succeeds.
   static let overdueThreshold = Duration.seconds(15)
-  /// Older dcosforge releases, up to commit f3c29dd, take over a lease that has not been renewed
-  /// for this long.
+  /// The time without a renewal after which releases up to commit f3c29dd take over a lease.
   static let earliestTakeover = Duration.seconds(20)
-  /// A run that has failed to renew its lease for this long stops itself.
+  /// The time without a renewal after which a run stops itself.
   package static let holdLimit = Duration.seconds(60)
-  /// A lease that has not been renewed for this long may be taken over. This is longer than
-  /// ``holdLimit``, so its holder has stopped by then.
+  /// The time without a renewal after which a lease may be taken over. It exceeds ``holdLimit``, so
+  /// the holder has stopped by then.
   package static let takeoverDelay = Duration.seconds(65)
-  /// A lease's heartbeat still counts as fresh if its timestamp is at most this far in the future.
+  /// How far in the future a heartbeat may be and still count as fresh.
   package static let clockTolerance = Duration.seconds(5)
-  /// Another run's lease is polled at this interval, and a failed renewal is retried at the same
-  /// interval.
+  /// The interval for polling another run's lease, and for retrying a failed renewal.
   package static let pollInterval = Duration.seconds(1)
-  /// A call that reads or writes the lease is attempted at most this many times if its connection
-  /// breaks.
+  /// The maximum number of attempts at a call whose connection breaks.
   static let attempts = 3
-  /// A run gives up after losing the race for a free or expired lease this many times.
+  /// The number of lost races for the lease after which a run gives up.
   static let maxAcquireAttempts = 5
 
   private let mine: Lease
@@ -58,14 +53,11 @@ package struct ClusterLease: Sendable {
     self.report = report
   }
 
-  /// Runs `body` while holding the lease, and releases the lease whether or not `body` succeeds.
-  ///
-  /// If another run holds the lease, this waits until `deadline`, and then throws a `locked` error
-  /// that names the holder.
+  /// Runs `body` while holding the lease, waiting until `deadline` if another run holds it.
   ///
   /// While a renewal is overdue, `body` waits at its ``LeaseFence``. If the lease is lost, `body`
-  /// is canceled and awaited, and a `locked` error is thrown. If the lease cannot be renewed in
-  /// time, the error's category is `hypervisor` instead.
+  /// is canceled and awaited. The error is `locked` if another run has the lease, and `hypervisor`
+  /// if it cannot be renewed in time.
   package func hold<Value: Sendable>(
     until deadline: Moment, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
@@ -85,8 +77,7 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Runs `body` while holding all of the leases, which are acquired in order. All runs must
-  /// acquire the leases in the same order.
+  /// Runs `body` while holding all the leases. Every run must list them in the same order.
   package static func hold<Value: Sendable>(
     _ leases: some Collection<ClusterLease> & Sendable, until deadline: Moment,
     _ body: @escaping @Sendable () async throws -> Value
@@ -96,9 +87,8 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Runs `body` while holding the cluster's lease on the hypervisors that `policy` requires, which
-  /// is always at least one. `body` receives the errors of the hypervisors that were skipped, and
-  /// must not use those hypervisors.
+  /// Runs `body` while holding the lease on the hypervisors that `policy` requires, at least one.
+  /// `body` receives the errors of the skipped hypervisors, and must not use those hypervisors.
   package static func hold<Value: Sendable>(
     _ leases: [(host: String, lease: ClusterLease)], _ policy: LeasePolicy, until deadline: Moment,
     _ body: @escaping @Sendable ([String: ForgeError]) async throws -> Value
@@ -126,8 +116,8 @@ package struct ClusterLease: Sendable {
 
   // MARK: Acquiring the lease
 
-  /// Acquires the lease. The returned time is from just before the lease was created, so the
-  /// lease's age is never underestimated.
+  /// Acquires the lease. The returned time precedes its creation, so its age is never
+  /// underestimated.
   private func acquire(until deadline: Moment) async throws(ForgeError) -> Renewal {
     for _ in 1...Self.maxAcquireAttempts {
       if let dead = try await deadLease(until: deadline) {
@@ -153,9 +143,8 @@ package struct ClusterLease: Sendable {
       observed: "lost to other runs \(Self.maxAcquireAttempts) times", next: [.retry()])
   }
 
-  /// Waits until the lease is free or its holder is dead. Returns nil in the first case, and the
-  /// dead holder's lease in the second. Throws a `locked` error if the holder is still running at
-  /// the deadline.
+  /// Waits until the lease is free or its holder is dead, and returns the dead holder's lease.
+  /// Throws if the holder still runs at the deadline.
   private func deadLease(until deadline: Moment) async throws(ForgeError) -> Lease? {
     var seen: (lease: Lease, at: Moment)?
     var isHolderRunning = false
@@ -224,12 +213,11 @@ package struct ClusterLease: Sendable {
 
   // MARK: Renewing the lease
 
-  /// Records the time of the last successful renewal, and the error of the latest failed attempt
-  /// since then.
+  /// The last successful renewal, and the latest failure since.
   private struct Renewal {
     var at: Moment
     var failure: ForgeError?
-    /// This is false if the lease has not been stored yet because libvirt has no disk space for it.
+    /// Whether the lease is stored, which it is not while libvirt has no disk space for it.
     var exists = true
   }
 
@@ -260,7 +248,7 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Renews the lease until the task is canceled. Throws if another run has taken the lease over.
+  /// Renews the lease until the task is canceled or another run takes the lease over.
   private func renew(_ last: Locked<Renewal>) async throws(ForgeError) {
     var lease = mine
     var previous = last.withLock(\.at)
@@ -289,8 +277,7 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Renews the lease or, if `exists` is false because libvirt had no disk space for it, tries to
-  /// create it. Returns true if the lease exists afterward.
+  /// Renews or creates the lease, and returns whether it exists afterward.
   private func save(_ lease: Lease, exists: Bool) async throws(ForgeError) -> Bool {
     do throws(ForgeError) {
       if exists {
@@ -320,8 +307,7 @@ package struct ClusterLease: Sendable {
       disposition: .final)
   }
 
-  /// Monitors the lease's renewals until the task is canceled. Throws if the last successful
-  /// renewal is older than ``holdLimit``.
+  /// Throws once the last successful renewal is older than ``holdLimit``.
   private func watch(_ last: Locked<Renewal>) async throws(ForgeError) {
     var wasLate = false
     while true {
@@ -353,8 +339,7 @@ package struct ClusterLease: Sendable {
 
   // MARK: Releasing the lease
 
-  /// Removes the lease, even in a canceled task. If that fails, other runs can take the lease over
-  /// after ``takeoverDelay``.
+  /// Removes the lease, even in a canceled task.
   private func release() async {
     do throws(ForgeError) {
       try await retryingOnDisconnect { () async throws(ForgeError) in
@@ -373,7 +358,6 @@ package struct ClusterLease: Sendable {
     }
   }
 
-  /// Runs `call`, and retries it if its connection breaks.
   private func retryingOnDisconnect<Value: Sendable>(
     _ call: @Sendable () async throws(ForgeError) -> Value
   ) async throws(ForgeError) -> Value {

@@ -6,30 +6,28 @@ import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// Ends a wait early if a node shows a failure from the catalog of known faults that waiting cannot
-/// fix.
+/// A watch that ends a wait early if a node shows a known fault that waiting cannot fix.
 package struct FaultWatch {
   private let spec: ClusterSpec
   private let connections: NodeConnections
   private let clock: any ForgeClock
   private var lastCheck: Moment
   private var lastCode: FaultCode?
-  /// These components have logged a fatal error once. Waiting for a component is abandoned only
-  /// after its second error, because the first may come from a start that preceded a repair.
+  /// The components that have logged one fatal error. Only a second ends the wait, because the
+  /// first may come from a start that preceded a repair.
   private var failedOnce: Set<HealthCause> = []
   /// The nodes that lacked DC/OS or their VM at the last check.
   private var absent: Set<NodeName> = []
 
   private static let interval = Duration.seconds(30)
-  /// Each check reads the journals of at most this many components, which bounds its cost while
-  /// many agents are starting.
+  /// The limit that bounds the cost of a check while many agents are starting.
   private static let journalsPerCheck = 5
-  /// These faults end the wait if they appear in two consecutive checks.
+  /// The faults that end the wait if they appear in two consecutive checks.
   private static let persistentFaults: Set<FaultCode> = [
     .machineGone, .machineOff, .machinePaused, .machineCrashed, .linkDown, .vmDetached, .readOnly,
     .ioError, .replicatedLogLost,
   ]
-  /// These are the IDs of the known faults that make a service fail on every start.
+  /// The IDs of the known faults that make a service fail on every start.
   private static let fatal: Set = [
     "zookeeper-data", "agent-checkpoint", "agent-gone", "agent-incompatible", "agent-reservations",
     "agent-resources-checkpoint",
@@ -45,10 +43,9 @@ package struct FaultWatch {
   /// Whether the next call of `pending` looks at the nodes.
   package var isDue: Bool { clock.now.since(lastCheck) >= Self.interval }
 
-  /// Returns the poll result for a condition that is not met yet, which is a failure if a node
-  /// shows a fault that waiting cannot fix. That error has the category `timeout`, so that the exit
-  /// code is the same as if the wait had run out. A run that installs no further node passes its
-  /// `health`, and then does not wait for a node that lacks DC/OS.
+  /// Returns the poll result for an unmet condition, which is a failure if waiting cannot help. The
+  /// error is a `timeout`, so that the exit code is the same as if the wait had run out. A run that
+  /// installs no further node passes its `health`, so as not to wait for a node that lacks DC/OS.
   package mutating func pending<Value>(
     _ status: String, _ timeout: ForgeError, failing: [HealthCause],
     in health: ClusterHealth? = nil
@@ -91,8 +88,8 @@ package struct FaultWatch {
     return .pending(status, timeout)
   }
 
-  /// Searches the component's journal for a fatal known fault. Only lines written after `since`
-  /// count, because earlier ones may predate a repair.
+  /// Searches the component's journal for a fatal known fault. Lines before `since` do not count,
+  /// because they may predate a repair.
   private func fatalFault(of suspect: HealthCause, since: Moment) async -> KnownFault? {
     guard let node = spec.node(suspect.node) else { return nil }
     let request = LogRequest(

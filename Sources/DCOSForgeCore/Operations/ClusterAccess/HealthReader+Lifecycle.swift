@@ -5,11 +5,9 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// These methods ask the hypervisors why a cluster as a whole is unhealthy, such as because it has
-/// not been created yet.
+/// The hypervisors' view of why a cluster as a whole is unhealthy.
 extension HealthReader {
-  /// Records in `health` whether the cluster has been created yet, and which run is currently
-  /// changing it.
+  /// Records in `health` whether the cluster exists yet, and which run is changing it.
   func addLifecycle(to health: inout ClusterHealth, _ domains: [DomainRecord]) async {
     let identity = ClusterIdentity(spec)
     let metadata = identity.owned(among: domains).map(\.metadata)
@@ -49,8 +47,7 @@ extension HealthReader {
       next: (isBuiltIn ? [select] : []) + [.run("up", to: "create them")], disposition: .final)
   }
 
-  /// Returns the run that currently holds the lease. Returns nil if there is no lease, or only a
-  /// stale one from a killed run.
+  /// Returns the run that holds the lease, ignoring a stale lease from a killed run.
   private func leaseHolder() async -> LockHolder? {
     guard let name = context.hypervisors.names.first,
       let lease = try? await context.hypervisors.named(name).lease(of: spec.name)

@@ -7,38 +7,33 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Reads the state of all VMs and of every component on every node, concurrently.
+/// A concurrent reader of the state of all VMs and of every component on every node.
 package struct HealthReader: Sendable {
   package let spec: ClusterSpec
   package let context: ForgeContext
   package let connections: NodeConnections
-  /// This timeout covers both connecting to one node and receiving its response.
+  /// The timeout for connecting to one node and receiving its response.
   private var nodeTimeout: Duration
-  /// This is true if the reader runs DC/OS's own checks on each node and skips the hypervisors'
-  /// capacity, as the steps that wait for a healthy cluster require.
+  /// Whether to run DC/OS's own checks and skip the hypervisors' capacity, as waiting steps
+  /// require.
   private let runsChecks: Bool
-  /// If this is true, the masters ping each other, which takes one to two seconds.
+  /// Whether the masters ping each other, which takes one to two seconds.
   package var pingsPeers = false
-  /// This is true if there is no cluster file and the built-in default cluster is used.
+  /// Whether the built-in default cluster is used, for lack of a cluster file.
   package var isBuiltIn = false
-  /// These are the cluster's SSH keys. They are nil when a run uses this reader to wait for a
-  /// healthy cluster, because the run has already verified them.
+  /// The cluster's SSH keys, or nil within a run, which has already verified them.
   private var keys: ClusterKeys?
-  /// Caches the last domain listing and the lookups derived from it, because the listing seldom
-  /// changes.
+  /// The last domain listing, which seldom changes, and the lookups derived from it.
   private let lastListing =
     Locked<(domains: [DomainRecord], errors: String, [NodeName: VMLookup])?>(nil)
 
-  /// Connecting may use this percentage of a node's timeout, which bounds the delay that an
-  /// unreachable node causes.
+  /// The percentage of a node's timeout for connecting, which bounds an unreachable node's delay.
   private static let connectShare = 60
-  /// The health checks on a node may use this percentage of the time that is left until the node's
-  /// timeout. The rest is reserved for sending the response.
+  /// The percentage of a node's remaining time for the checks. The rest is for the response.
   private static let probeShare: Int64 = 75
-  /// A healthy node's observation is reused while its age in milliseconds is in this range.
+  /// The ages, in milliseconds, at which a healthy node's observation is reused.
   private static let reusableAges: ClosedRange<Int64> = 0...120_000
-  /// A step that waits for a healthy cluster allows each node at least this much time to respond,
-  /// which includes DC/OS's own checks.
+  /// The least time that a waiting step gives a node to respond, including DC/OS's own checks.
   private static let gateTimeout = Duration.seconds(45)
 
   /// Creates a reader with its own connections, for the commands that report health.
@@ -53,8 +48,7 @@ package struct HealthReader: Sendable {
     self.keys = keys
   }
 
-  /// Creates a reader for the steps of a run that wait for nodes to become healthy. By default, it
-  /// also runs DC/OS's own checks.
+  /// Creates a reader for the steps that wait for nodes to become healthy.
   package init(
     gating spec: ClusterSpec, context: ForgeContext, connections: NodeConnections,
     runsChecks: Bool = true
@@ -72,8 +66,8 @@ package struct HealthReader: Sendable {
     return await complete(&observations)
   }
 
-  /// Queries every node like ``read()``. If a service times out, this reads again with a longer
-  /// timeout, after which the service counts as hung.
+  /// Queries every node, and again with a longer timeout if a service times out. After that, the
+  /// service counts as hung.
   package func readWaitingForSlowServices() async -> ClusterHealth {
     let health = await read()
     let isSlow = health.nodes.contains { node in
@@ -87,8 +81,8 @@ package struct HealthReader: Sendable {
     return await reader.read()
   }
 
-  /// Queries only the nodes that have no recent observation in `healthy`. On return, `healthy`
-  /// contains the observations of the nodes that are healthy now.
+  /// Queries the nodes without a recent observation in `healthy`, and leaves the observations of
+  /// the healthy nodes there.
   package func read(reusing healthy: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let now = context.clock.wallMilliseconds
     var observations = healthy.filter { _, observation in
@@ -105,8 +99,8 @@ package struct HealthReader: Sendable {
     return health
   }
 
-  /// Reads the state of the Mesos log, CockroachDB and etcd replicas on the masters that responded
-  /// in `round`. The result is empty if all of those masters are being removed.
+  /// Reads the Mesos log, CockroachDB and etcd replicas on the masters that responded in `round`.
+  /// The result is empty if all of them are being removed.
   package func replicas(
     after round: QuorumRound, removing going: [NodeName]
   ) async -> [NodeName: Replicas] {
@@ -117,7 +111,7 @@ package struct HealthReader: Sendable {
       .read().replicas
   }
 
-  /// Queries the nodes that have no entry in `observations`, and evaluates the health of all nodes.
+  /// Queries the nodes that are missing from `observations`, and evaluates all nodes.
   private func complete(_ observations: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let due = spec.nodes.filter { observations[$0.name] == nil }
     let paths = PathPlan(spec, hour: Int(context.clock.wallMilliseconds / 3_600_000))
@@ -215,8 +209,7 @@ package struct HealthReader: Sendable {
     return (report, exchange)
   }
 
-  /// Sends the health request and returns the node's report. If the node times out, returns a
-  /// partial report from the output received so far.
+  /// Returns the node's report, which is partial if the node times out.
   private func send(
     _ request: HealthRequest, to node: NodeSpec, timeout: Duration
   ) async throws(ForgeError) -> (HealthReport, CommandResult.Delay) {
@@ -236,11 +229,9 @@ package struct HealthReader: Sendable {
 
   // MARK: hypervisors
 
-  /// Contains the state of a node's VM, and its domain if this cluster manages it.
+  /// The state of a node's VM, and its domain if this cluster manages it.
   private typealias VMLookup = (machine: NodeObservation.Machine, record: DomainRecord?)
 
-  /// Returns the domains of the reachable hypervisors, and the error messages of the unreachable
-  /// ones.
   private func listDomains() async -> ([DomainRecord], errors: String) {
     let results = await context.hypervisors.onEach { (name, hypervisor) async throws(ForgeError) in
       try await hypervisor.domains(as: name)
@@ -276,9 +267,8 @@ package struct HealthReader: Sendable {
     return vms
   }
 
-  /// Returns the state of each hypervisor's network and pool, keyed by hypervisor name. A
-  /// hypervisor whose VMs all respond is queried only if it is local and forwards their packets
-  /// through NAT.
+  /// Returns the state of each hypervisor's network and pool. A hypervisor whose VMs all respond is
+  /// queried only if it is local and uses NAT.
   private func reviewHosts<Reading>(
     _ vms: [DomainRecord], after outcomes: [NodeName: Result<Reading, ForgeError>]
   ) async -> [String: HostReview] {
@@ -308,8 +298,7 @@ package struct HealthReader: Sendable {
     }.compactMapValues { try? $0.get() }
   }
 
-  /// Describes how the cluster would fare if one of its hypervisors failed. Returns nil if there is
-  /// only one hypervisor, or if any is unreachable.
+  /// Describes how the cluster would fare if one of its hypervisors failed.
   private func hostFailureTolerance(_ domains: [DomainRecord]) async -> String? {
     guard spec.hypervisors.count > 1 else { return nil }
     let hosts = await context.hypervisors.onEach { (_, hypervisor) async throws(ForgeError) in

@@ -2,13 +2,10 @@ package import ForgeModel
 package import ForgePlanning
 package import ForgePorts
 
-/// These methods find and redefine a pool whose directory has outlived its libvirt definition, such
-/// as after the host was reinstalled.
+/// Recovery of a pool whose directory has outlived its definition, as after reinstalling the host.
 extension Hypervisor {
-  /// Searches for the directory of the cluster's pool while the pool is not defined. Returns the
-  /// directory that contains the cluster's files, if there is one. Otherwise, `foreignFiles` lists
-  /// the unrelated files in the directory that a new pool would use. Both are empty if the pool is
-  /// defined.
+  /// Searches for the directory with the cluster's files while its pool is not defined. If there is
+  /// none, `foreignFiles` lists the unrelated files in the directory that a new pool would use.
   func undefinedPool(
     as name: String, of identity: ClusterIdentity, pools: [PoolRecord], domains: [DomainRecord]
   ) async throws(ForgeError) -> (directory: PoolDirectory?, foreignFiles: [String]) {

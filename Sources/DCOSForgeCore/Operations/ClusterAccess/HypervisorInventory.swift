@@ -4,8 +4,8 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Caches the cluster's domains and volumes for the steps of one run. A listing costs O(nodes), so
-/// listing once per step would make a run quadratic.
+/// A cache of the cluster's domains and volumes for one run. A listing costs O(nodes), so one per
+/// step would make a run quadratic.
 package struct HypervisorInventory: Sendable {
   private let identity: ClusterIdentity
   private let context: ForgeContext
@@ -29,8 +29,8 @@ package struct HypervisorInventory: Sendable {
     return domains[node, default: []]
   }
 
-  /// Returns the contents of the cluster's storage pool on a hypervisor, from a listing that is
-  /// newer than the last change to `node`. Returns nil while the pool is inactive.
+  /// Returns a listing of the cluster's pool that is newer than the last change to `node`, or nil
+  /// while the pool is inactive.
   package func pool(
     on hypervisor: String, for node: NodeName
   ) async throws(ForgeError) -> PoolListing? {
@@ -42,20 +42,18 @@ package struct HypervisorInventory: Sendable {
     }
   }
 
-  /// Records that a node's domain or volumes may have changed. Pass nil after changing an object
-  /// that nodes share.
+  /// Records that a node's domain or volumes may have changed. Pass nil for a shared object.
   package func invalidate(_ node: NodeName?) {
     domainLists.invalidate(node)
     poolLists.invalidate(node)
   }
 }
 
-/// Lists the volumes in the cluster's pool on one hypervisor.
+/// The volumes in the cluster's pool on one hypervisor.
 package struct PoolListing: Sendable {
-  /// Contains the names of the pool's volumes, except for partially uploaded ones.
+  /// The names of the volumes, except for partially uploaded ones.
   package let volumes: Set<String>
-  /// This subset of ``volumes`` contains the prepared disk images (layers) that replace the base
-  /// image as the backing file of system disks.
+  /// The prepared layers among ``volumes``.
   package let layers: Set<String>
 
   package init(_ volumes: [String]) {
@@ -64,11 +62,10 @@ package struct PoolListing: Sendable {
   }
 }
 
-/// Caches the latest listing from each hypervisor, and tracks its validity separately for each
-/// node.
+/// The latest listing from each hypervisor, whose validity is tracked for each node.
 private struct ListingCache<Value: Sendable>: Sendable {
   private struct State {
-    /// This logical clock orders requests and invalidations.
+    /// A logical clock that orders requests and invalidations.
     var sequence = 0
     var latest: [String: (value: Value, sequence: Int, requested: Moment)] = [:]
     var nodeInvalidations: [NodeName: Int] = [:]
@@ -88,8 +85,6 @@ private struct ListingCache<Value: Sendable>: Sendable {
     }
   }
 
-  /// Returns the cached listing. Calls `fetch` instead if the listing predates the node's last
-  /// change, or is older than `maximumAge`.
   func value(
     for node: NodeName, on hypervisor: String, maximumAge: Duration, _ clock: any ForgeClock,
     fetch: () async throws(ForgeError) -> Value

@@ -3,15 +3,12 @@ import ForgePlanning
 import ForgePorts
 
 extension Hypervisors {
-  /// Sets `supersededOn` for each unattached disk of the cluster that is a stale copy left by a VM
-  /// migration.
+  /// Sets `supersededOn` for each kept disk that is a stale copy left by a VM migration.
   ///
-  /// Such a copy must be distinguished from the VM's own disk, which a shared pool also lists on
-  /// the other hypervisor, but libvirt does not report a file's identity. The unattached disk is
-  /// therefore read before and after the VM's disk. If it is unchanged and yet differs from the
-  /// VM's disk, it appears to be a separate file.
-  ///
-  /// NFS caches timestamps, so ``LossGate`` still requires a ``PoolProbe`` before it touches such a
+  /// A shared pool also lists the VM's own disk on the other hypervisor, and libvirt does not
+  /// report a file's identity. The kept disk is therefore read before and after the VM's disk. If
+  /// it is unchanged and yet differs from the VM's disk, it appears to be a separate file. NFS
+  /// caches timestamps, so ``LossGate`` still requires a ``PoolProbe`` before it touches such a
   /// disk.
   func markingStaleCopies(
     in all: [String: Result<ObservedHypervisor, ForgeError>], of identity: ClusterIdentity
@@ -37,7 +34,7 @@ extension Hypervisors {
   }
 }
 
-/// Indexes the disk files that the cluster's VMs write to, by file name.
+/// The disk files that the cluster's VMs write to, by file name.
 private struct AttachedDisks {
   private var users: [String: [(vm: DomainRecord, file: VolumeRecord?)]] = [:]
 

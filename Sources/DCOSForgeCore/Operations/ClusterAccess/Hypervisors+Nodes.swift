@@ -2,20 +2,18 @@ package import ForgeModel
 import ForgePorts
 
 extension Hypervisors {
-  /// Returns the addresses that the VM's hypervisor knows for it.
   package func addresses(of domain: DomainRecord) async throws(ForgeError) -> [IPv4Address] {
     try await named(domain.hypervisor).addresses(uuid: domain.uuid)
   }
 
-  /// Returns the last lines of a VM's serial console log. The result is empty if the log cannot be
-  /// read.
+  /// Returns the end of a VM's serial console log, which is empty if it cannot be read.
   package func consoleTail(of domain: DomainRecord?, lines: Int) async -> String {
     guard let domain, let hypervisor = try? named(domain.hypervisor) else { return "" }
     return await hypervisor.consoleTail(uuid: domain.uuid, lines: lines)
   }
 
-  /// Lists the volumes of the pool with this UUID across all hypervisors. Returns nil if the pool
-  /// is inactive on any hypervisor, or exists on none.
+  /// Returns the pool's volumes on all hypervisors, or nil if it is inactive on any or exists on
+  /// none.
   package func volumes(inPool uuid: String) async throws(ForgeError) -> [String]? {
     var volumes: [String]?
     for name in names {

@@ -5,8 +5,7 @@ package import ForgePlanning
 package import ForgePorts
 
 extension Hypervisors {
-  /// Reads the networks, pools and domains of every hypervisor. If a connection breaks, the read is
-  /// retried after a delay whose jitter is derived from `seed`.
+  /// Reads every hypervisor's networks, pools and domains. `seed` sets the jitter of retries.
   package func observed(
     for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64, forRemoval: Bool = false
   ) async -> [String: Result<ObservedHypervisor, ForgeError>] {
@@ -59,9 +58,8 @@ extension Hypervisor {
   }
 
   /// Reads the cluster's pools, and all domains with their backing chains. The chains of the
-  /// cluster's own disks are read only if `forRemoval` is true. They contain only the cluster's
-  /// base and prepared images, which matter only for a removal, and skipping them saves one call
-  /// per disk.
+  /// cluster's own disks cost one call per disk and contain only its base images and layers, so
+  /// they are read only `forRemoval`.
   func storage(
     as name: String, of identity: ClusterIdentity, forRemoval: Bool
   ) async throws(ForgeError) -> HypervisorStorage {
@@ -94,8 +92,7 @@ extension Hypervisor {
     return found
   }
 
-  /// If the cluster's pool has a directory but no definition, adds it to `found` as an inactive
-  /// pool whose contents are known.
+  /// Adds the cluster's pool to `found` as inactive, if it has a directory but no definition.
   private func addUndefinedPool(
     to found: inout HypervisorStorage, as name: String, of identity: ClusterIdentity
   ) async throws(ForgeError) {
@@ -158,21 +155,19 @@ extension Hypervisor {
   }
 }
 
-/// Contains one hypervisor's storage pools, domains and files, which show which domain uses which
-/// file.
+/// One hypervisor's pools, domains and files, which show which domain uses which file.
 struct HypervisorStorage {
   var contents: PoolContents?
   var pools: [PoolRecord]
   var domains: [DomainRecord]
   var dataPools: [String: Set<String>] = [:]
   var files: [String: VolumeRecord] = [:]
-  /// Describes the directory of the cluster's pool, and is set only if that pool has a directory
-  /// but no libvirt definition.
+  /// The directory of the cluster's pool, set only if the pool has no definition.
   var directory: PoolDirectory?
   var foreignFiles: [String] = []
 
-  /// Adds file records, and uses them to complete each disk's backing chain. Only a running guest's
-  /// XML lists the whole chain.
+  /// Adds file records and completes the backing chains, which only a running guest's XML lists
+  /// whole.
   fileprivate mutating func add(_ more: [String: VolumeRecord]) {
     files.merge(more) { $1 }
     let files = files

@@ -4,8 +4,7 @@ import ForgePorts
 internal import FoundationEssentials
 
 extension Hypervisors {
-  /// Reads the authorized SSH keys from the VMs' seed images, for `ObservedCluster.seedKeys`. VMs
-  /// with the same list of keys need only one download.
+  /// Reads the authorized SSH keys from the VMs' seed images, once for each distinct list.
   func seedKeys(_ observed: ObservedCluster, _ blueprint: Blueprint) async -> [String: [String]] {
     let identity = blueprint.identity
     let ssh = blueprint.wanted.spec.ssh
@@ -24,8 +23,8 @@ extension Hypervisors {
     return lists
   }
 
-  /// Extracts the authorized keys from a seed image, except for the cluster's own key. The user
-  /// data is JSON with one key per line, and the cluster's key comes first.
+  /// Returns the authorized keys in a seed image, except for the cluster's own. The user data is
+  /// JSON with one key per line, and the cluster's key comes first.
   private static func listedKeys(in seed: [UInt8]) -> [String] {
     let lines = seed.split(separator: UInt8(ascii: "\n")).map {
       $0.drop { $0 == UInt8(ascii: " ") }

@@ -4,9 +4,9 @@ package import ForgePlanning
 import ForgePorts
 
 extension KeptData {
-  /// Reads the cluster's unfinished wipes and the apps on its kept disks, given its VMs. Scanning
-  /// the pools is slow, so it happens only if libvirt's last listing or a VM's metadata shows that
-  /// there is something to find. The nodes in `silent` are not contacted.
+  /// Reads the unfinished wipes and the apps on kept disks, without contacting the `silent` nodes.
+  /// Scanning the pools is slow, so it happens only if libvirt's last listing or a VM's metadata
+  /// shows something to find.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, vms: [(record: DomainRecord, metadata: VMMetadata)],
     context: ForgeContext, connections: NodeConnections? = nil, silent: Set<NodeName> = []

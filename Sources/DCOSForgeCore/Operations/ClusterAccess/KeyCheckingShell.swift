@@ -1,10 +1,9 @@
 package import ForgeModel
 package import ForgePorts
 
-/// A shell that explains host key mismatches. It distinguishes a key that has really changed from
-/// the key of an unfinished wipe's old VM, and from keys that belong to another state directory.
-/// The hypervisors are queried at most once, and only after a mismatch, because commands such as
-/// `exec` do not otherwise need them.
+/// A shell that explains a host key mismatch: a changed key, the old VM of an unfinished wipe, or
+/// another state directory. The hypervisors are queried once, and only after a mismatch, because
+/// commands such as `exec` do not otherwise need them.
 package actor KeyCheckingShell: RemoteShell {
   package typealias Causes = [NodeName: ForgeError]
 
@@ -14,7 +13,6 @@ package actor KeyCheckingShell: RemoteShell {
   /// The callers that wait for the lookup, or nil until it has started.
   private var waiters: [CheckedContinuation<Causes, Never>]?
 
-  /// Creates a shell that connects through `base`, and asks `lookUp` for the cause of a mismatch.
   package init(_ base: any RemoteShell, lookUp: @escaping @Sendable () async -> Causes) {
     self.base = base
     self.lookUp = lookUp

@@ -1,12 +1,9 @@
 package import ForgePlanning
 
-/// Specifies when a dcosforge command may run without holding the cluster's lock (lease) on every
-/// hypervisor.
+/// The conditions under which a command may run without the lease on every hypervisor.
 package struct LeasePolicy: Sendable {
-  /// If this is true, the command skips unreachable hypervisors and runs on the others.
   package let skipsUnreachable: Bool
-  /// This is true for dcosforge commands that free disk space. They run even if libvirt has no
-  /// space to store the cluster's lock (lease).
+  /// Whether the command frees disk space, and so runs even if libvirt has no space for the lease.
   package let freesSpace: Bool
 
   package init(skipsUnreachable: Bool = false, freesSpace: Bool = false) {

@@ -5,17 +5,16 @@ import ForgePorts
 import ForgeSupport
 
 extension LossGate {
-  /// Returns a refusal if the volume may be the same file that a VM on another hypervisor uses
-  /// through a shared pool. Returns nil if the volume is not such a file.
+  /// Returns a refusal if a VM on another hypervisor may use the volume through a shared pool.
   package func sharedPoolRefusal(_ volume: VolumeID) async throws(ForgeError) -> ForgeError? {
     guard context.hypervisors.names.count > 1 else { return nil }
     return try await probe.refusal(volume)
   }
 }
 
-/// Verifies that the pools of two hypervisors are different directories, by creating a volume with
-/// the same name in both. NFS clients cache timestamps and listings, but an exclusive create is
-/// decided by the server. libvirt uses `O_EXCL` in `storageBackendCreateRaw` (`storage_util.c`).
+/// A test that two hypervisors' pools are different directories, which creates the same volume in
+/// both. NFS clients cache timestamps and listings, but the server decides an exclusive create.
+/// libvirt uses `O_EXCL` in `storageBackendCreateRaw` (`storage_util.c`).
 struct PoolProbe: Sendable {
   private typealias Users = [String: [(vm: DomainRecord, path: String)]]
 
@@ -27,7 +26,7 @@ struct PoolProbe: Sendable {
 
   private let identity: ClusterIdentity
   private let context: ForgeContext
-  /// Caches which VMs use each disk file, keyed by the file's name.
+  /// The VMs that use each disk file, by file name.
   private let users = Locked<Users?>(nil)
   private let verifiedPairs = Locked<Set<Set<Pool>>>([])
   private let isBusy = Locked(false)
@@ -115,8 +114,7 @@ struct PoolProbe: Sendable {
     verifiedPairs.withLock { _ = $0.insert([first, second]) }
   }
 
-  /// Creates an empty volume in the pool, which tests whether two pools are the same directory.
-  /// Returns false if the pool is full.
+  /// Creates the probe volume. Returns false if the pool is full.
   private func create(in pool: Pool) async throws(ForgeError) -> Bool {
     let volume = VolumeDefinition(
       name: identity.probeVolume, capacity: ByteCount(bytes: 0), format: .raw)

@@ -3,8 +3,8 @@ package import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// These methods check for address conflicts and shared disks before they define, start or resize a
-/// VM, because those operations can do as much harm as a removal.
+/// Checks for address conflicts and shared disks, with which defining, starting or resizing a VM
+/// can do as much harm as a removal.
 extension LossGate {
   package func define(_ domain: DomainDefinition, on host: String) async throws(ForgeError) {
     try await check(domain, on: host)
@@ -66,8 +66,7 @@ extension LossGate {
     try await context.hypervisors.named(vm.hypervisor).resizeDomain(to: domain, parts: parts)
   }
 
-  /// Grows a VM's disk if it is smaller than `volume` specifies. Returns false if the volume does
-  /// not exist.
+  /// Grows a disk that is smaller than `volume`. Returns false if the volume does not exist.
   package func grow(
     _ volume: VolumeDefinition, in pool: String, on host: String, of domain: DomainDefinition
   ) async throws(ForgeError) -> Bool {
@@ -80,8 +79,7 @@ extension LossGate {
     return try await hypervisor.growVolume(volume, in: pool)
   }
 
-  /// Returns the disks that use the volume as a backing file. The volume itself does not need to
-  /// exist.
+  /// Returns the disks that are backed by the volume, which need not exist.
   package func overlays(of volume: VolumeID) async throws(ForgeError) -> [String] {
     let disks = try await usage.readDisks(on: volume.hypervisor, forRemoval: true)
     return disks.overlays(of: disks.path(of: volume))

@@ -4,10 +4,9 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Guards every destructive call, and refuses the call unless the plan declares what the call
-/// destroys or interrupts (its loss). Seed images, logs, base images and unfinished prepared images
-/// (unsealed layers) are exempt, because they can be created again. So are VMs that have never
-/// completed their first boot.
+/// A guard that refuses every destructive call whose loss the plan does not declare. Seed images,
+/// logs, base images and unsealed layers are exempt, because they can be created again. So are VMs
+/// that have never completed their first boot.
 package final class LossGate: Sendable {
   private let declared: [Loss]
   private let keys: Set<Loss.Key>
@@ -17,7 +16,7 @@ package final class LossGate: Sendable {
   let usage: UsageCache
   let probe: PoolProbe
   private let erasedDiskNames: Set<String>
-  /// Maps each node to the Mesos persistent volumes that are lost when its disks are erased.
+  /// The persistent volumes that are lost with each node's disks.
   private let contents: [NodeName?: [Loss]]
   private let incurredKeys = Locked<Set<Loss.Key>>([])
 
@@ -36,8 +35,7 @@ package final class LossGate: Sendable {
       grouping: losses.filter { $0.erasesDiskData && $0.erasedDisk == nil }, by: \.key.node)
   }
 
-  /// Returns what the run has destroyed or interrupted so far, out of the losses that its plan
-  /// announced.
+  /// The declared losses that the run has caused so far.
   package var incurred: [Loss] {
     let incurredKeys = incurredKeys.withLock(\.self)
     return declared.filter { incurredKeys.contains($0.key) }
@@ -48,12 +46,9 @@ package final class LossGate: Sendable {
   /// Returns the node of a disk that the plan erases.
   package func owner(of disk: VolumeID) -> NodeName? { disks[disk]?.node }
 
-  /// Returns the plan's losses of persistent volumes and other data on the node's disks.
   package func dataLosses(on node: NodeName) -> [Loss] { contents[node, default: []] }
 
-  /// Runs `body`, which destroys or interrupts what `losses` names, and records that this has
-  /// happened. Throws without running `body` if the plan that was shown to the operator does not
-  /// declare one of the losses.
+  /// Runs `body` and records its `losses`. Throws instead if the plan does not declare them all.
   package func incur<Value>(
     _ losses: [Loss.Key], _ body: () async throws(ForgeError) -> Value
   ) async throws(ForgeError) -> Value {
@@ -74,8 +69,7 @@ package final class LossGate: Sendable {
 
   // MARK: VMs
 
-  /// Returns what stopping the VM would interrupt or discard: its running guest, and any devices
-  /// that are missing from its persistent definition.
+  /// Returns the losses of the running guest and of devices that its persistent definition lacks.
   private func lossesOfStopping(_ vm: DomainRecord) -> [Loss.Key] {
     guard vm.state.hasLiveMemoryState, !vm.isBlank else { return [] }
     return [Loss.Key(.powerOff, .vm, of: vm.metadata?.node)]
@@ -127,16 +121,15 @@ package final class LossGate: Sendable {
       throw Self.undeclared("erase its system disk", on: vm.metadata?.node)
     }
     let disk = identity.volumes(of: (vm, metadata)).disk
-    // A VM that builds a template disk for other VMs boots from that template, so the system disk
-    // that has the node's name does not belong to that VM.
+    // A VM that builds a prepared layer boots from that layer, so the system disk that has the
+    // node's name does not belong to that VM.
     guard vm.diskName == disk else { return }
     try await delete(VolumeID(disk, in: identity.poolName, on: vm.hypervisor), besides: [vm.uuid])
   }
 
   // MARK: volumes
 
-  /// Deletes a volume of the cluster. The deletion of a disk or a prepared image is refused if a
-  /// domain whose UUID is not in `own` uses the volume.
+  /// Deletes a volume, but refuses a disk or layer that a domain whose UUID is not in `own` uses.
   package func erase(_ volume: VolumeID, besides own: Set<String> = []) async throws(ForgeError) {
     if PreparedLayer.owns(volume.name), disks[volume] == nil {
       return try await delete(volume, besides: own)
@@ -161,8 +154,8 @@ package final class LossGate: Sendable {
       volume.name, in: volume.pool)
   }
 
-  /// Deletes the cluster's volumes whose creation was interrupted. No VM can have used such a
-  /// volume, so the plan does not need to declare a loss.
+  /// Deletes the volumes whose creation was interrupted. No VM can have used them, so this is no
+  /// loss.
   package func discardPartialVolumes(on name: String) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(name)
     let partialVolumes =
@@ -172,8 +165,7 @@ package final class LossGate: Sendable {
     }
   }
 
-  /// Removes the cluster's storage pool and the volumes that remain in it. The pool is not removed
-  /// while it contains a node's disk.
+  /// Removes the cluster's pool with its remaining volumes, unless it contains a node's disk.
   package func erasePool(on name: String) async throws(ForgeError) {
     try await context.hypervisors.named(name).removePool(uuid: identity.poolUUID) { [identity] in
       identity.isManagedVolumeName($0) && !identity.isNodeDisk($0)
@@ -200,8 +192,7 @@ package final class LossGate: Sendable {
 }
 
 extension DomainRecord {
-  /// This is true for a dcosforge VM that has no data worth keeping, because it has never been
-  /// reachable or exists only to build a template disk for other VMs.
+  /// Whether the VM has no data to keep, because it was never reachable or only builds a layer.
   fileprivate var isBlank: Bool {
     metadata.map { !$0.hasCompletedFirstBoot || $0.isLayerBuilder } ?? false
   }

@@ -3,18 +3,16 @@ import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// Stores the lease of an imported cluster, which has no hypervisor, in a file on each master. The
-/// store uses the masters that respond when the run starts. Two runs therefore exclude each other
-/// if they reach at least one master in common, and a run keeps its lease when a master fails or
-/// reboots later.
+/// The lease store of an imported cluster, which has no hypervisor: a file on each master that
+/// responds when the run starts. Two runs exclude each other if they reach a master in common, and
+/// a run keeps its lease when a master fails or reboots later.
 package final class MasterLeaseStore: LeaseStore {
   private let cluster: String
   private let connections: NodeConnections
   private let masters: Locked<[NodeSpec]>
   private let hasBegun = Locked(false)
 
-  /// Renewing the lease on a master may take this long. It is well below the time after which a
-  /// renewal counts as overdue, so that a hung master does not stall the run.
+  /// A timeout well below that of an overdue renewal, so that a hung master does not stall the run.
   private static let renewalTimeout = Duration.seconds(8)
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell) {
@@ -33,8 +31,8 @@ package final class MasterLeaseStore: LeaseStore {
     return masters.withLock(\.self).lazy.compactMap { answers.leases[$0.name] ?? nil }.first
   }
 
-  /// Writes the lease to one master at a time, in address order, so that the first master decides
-  /// which of two competing runs gets the lease.
+  /// Writes the lease to the masters in address order, so that the first decides a race between
+  /// runs.
   package func createLease(_ lease: Lease) async throws(ForgeError) {
     for master in masters.withLock(\.self) {
       do throws(ForgeError) {
@@ -65,8 +63,7 @@ package final class MasterLeaseStore: LeaseStore {
     if let error = answers.error { throw error }
   }
 
-  /// Sends the request to all masters in use. Returns the resulting lease on each master that
-  /// responded, and the error of the first master that failed.
+  /// Returns the resulting lease on each master that responded, and the first error.
   private func send(
     _ request: LeaseRequest, timeout: Duration
   ) async -> (leases: [NodeName: Lease?], error: ForgeError?) {

@@ -2,8 +2,8 @@ package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
 
-/// Sends queries and operator API calls to Mesos and Marathon. Each request runs `curl` on a node
-/// over SSH. A master forwards the request to the leader.
+/// A client of Mesos and Marathon that runs `curl` on a node over SSH. A master forwards each
+/// request to the leader.
 package struct MesosClient: Sendable {
   private let masters: [NodeSpec]
   private let connections: NodeConnections
@@ -16,11 +16,9 @@ package struct MesosClient: Sendable {
 
   // MARK: masters
 
-  /// Returns the master to query in the given round of a poll. The masters take turns, so a master
-  /// that is down wastes only one round.
+  /// Returns the masters in turn, so that one that is down wastes only one round of a poll.
   package func master(inRound round: Int) -> NodeSpec { masters[round % masters.count] }
 
-  /// Returns the agents that the Mesos leader lists, or only the agent with the given `id`.
   package func agents(
     via master: NodeSpec, id: String? = nil
   ) async throws(ForgeError) -> AgentsReport {
@@ -28,8 +26,7 @@ package struct MesosClient: Sendable {
     return try AgentsReport(result, at: master.address, on: master.name)
   }
 
-  /// Returns the full list of agents through the ``AgentListCache``, or nil if no sufficiently
-  /// recent list is available yet.
+  /// Returns all agents from the ``AgentListCache``, or nil if it has no recent enough list yet.
   package func cachedAgents(
     via master: NodeSpec, since earliest: Moment, _ clock: any ForgeClock,
     isEnough: (AgentsReport) -> Bool
@@ -39,8 +36,8 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// Sends a call to the Mesos operator API, and throws if the master rejects the call. Returns
-  /// false for a `MARK_AGENT_GONE` call whose agent is not in the Mesos registry.
+  /// Calls the operator API. Returns false if the agent of `MARK_AGENT_GONE` is not in the
+  /// registry.
   @discardableResult
   package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) -> Bool {
     let result = try await run(.callMesos(call, at: master.address), on: master)
@@ -52,8 +49,7 @@ package struct MesosClient: Sendable {
     try ServicesReport(try await query(.services, on: master), on: master)
   }
 
-  /// Returns the IDs of the apps that Marathon is deploying, as reported by the first master that
-  /// responds.
+  /// Returns the IDs of the apps that Marathon is deploying.
   package func deployments() async throws(ForgeError) -> [String] {
     for master in masters.dropLast() {
       if let apps = try? await deployments(via: master) { return apps }
@@ -65,8 +61,8 @@ package struct MesosClient: Sendable {
     try DeploymentsReport(try await query(.deployments, on: master), on: master).apps
   }
 
-  /// Returns Marathon's instances that have persistent volumes, after asking it to forget those in
-  /// `released` together with their volumes.
+  /// Returns Marathon's instances with persistent volumes, after asking it to forget those in
+  /// `released` and their volumes.
   package func residentInstances(
     afterReleasing released: [ResidentInstance] = [], via master: NodeSpec
   ) async throws(ForgeError) -> [ResidentInstance] {
@@ -74,10 +70,8 @@ package struct MesosClient: Sendable {
     return try ResidentsReport(result, on: master).instances
   }
 
-  /// Returns the workload definitions of Marathon and Metronome. The result comes from the first
-  /// master that returns every kind of definition, or else from the master that returns the most
-  /// kinds. Masters are queried one at a time, because the response is large and takes the leading
-  /// Marathon seconds to produce.
+  /// Returns the most complete workload definitions of Marathon and Metronome that a master gives.
+  /// Masters are queried one at a time, because the response is large and takes Marathon seconds.
   package func workloads() async throws(ForgeError) -> Workloads {
     var best: Workloads?
     var errors: [ForgeError] = []
@@ -102,8 +96,7 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// Queries all masters at once and returns the first valid response, so that an operator never
-  /// waits for a master that is down.
+  /// Queries all masters at once, so that nobody waits for one that is down.
   package func firstResponse<Response: Sendable>(
     to question: ClusterQuery, timeout: Duration,
     parse: @escaping @Sendable (CommandResult, NodeSpec) throws(ForgeError) -> Response
@@ -132,8 +125,7 @@ package struct MesosClient: Sendable {
     }.get()
   }
 
-  /// Combines the errors of all masters into one error. The category and advice come from a master
-  /// that was reachable, if there is one.
+  /// Combines the masters' errors, preferring the category and remedies of a reachable master.
   private static func combined(_ errors: [ForgeError]) -> ForgeError {
     let mostInformative = errors.first { $0.category != .unreachable } ?? errors.first
     return ForgeError(
@@ -144,7 +136,7 @@ package struct MesosClient: Sendable {
 
   // MARK: agents
 
-  /// Returns an agent's ID and tasks, read from the agent's own `/state` endpoint.
+  /// Returns an agent's ID and tasks from its own `/state` endpoint.
   package func state(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport {
     try AgentStateReport(await query(.agentState, on: agent), on: agent)
   }

@@ -7,7 +7,7 @@ import ForgeState
 import ForgeSupport
 import Glibc
 
-/// Creates a backup archive on a node and downloads it, without stopping any service.
+/// A backup that is created on a node and downloaded, without stopping any service.
 package struct NodeBackup: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
@@ -17,9 +17,8 @@ package struct NodeBackup: Sendable {
     self.connections = connections
   }
 
-  /// Returns the masters that can be backed up: the ZooKeeper followers first, then the leader,
-  /// which is busier. A master whose ZooKeeper is not serving is omitted, because its data may be
-  /// stale.
+  /// Returns the masters to back up from: the ZooKeeper followers, then the busier leader. A master
+  /// whose ZooKeeper is not serving is omitted, because its data may be stale.
   package func sources() async throws(ForgeError) -> [NodeSpec] {
     let masters = spec.nodes(.master)
     let round = await connections.readQuorum(masters)
@@ -36,8 +35,7 @@ package struct NodeBackup: Sendable {
       next: [.repair], note: "a backup needs the quorum", disposition: .retry)
   }
 
-  /// Verifies a downloaded archive by reading it. A corrupt archive is renamed to end in
-  /// `.corrupt`, and an error is thrown.
+  /// Reads a downloaded archive to verify it. A corrupt one is renamed to end in `.corrupt`.
   static func verify(
     _ path: String, of master: NodeName
   ) async throws(ForgeError) -> BackupArchive {
@@ -59,9 +57,8 @@ package struct NodeBackup: Sendable {
     "\(path).\(master).corrupt"
   }
 
-  /// Saves an archive and verifies it. If verification fails and the master has older ZooKeeper
-  /// snapshots, which ZooKeeper would fall back on, the archive is saved once more with those
-  /// snapshots included.
+  /// Saves and verifies an archive. If verification fails, it is saved again with any older
+  /// ZooKeeper snapshots, which ZooKeeper would fall back on.
   static func verified(
     _ request: BackupRequest, at path: String, of master: NodeName,
     save: (BackupRequest) async throws(ForgeError) -> BackupReport
@@ -91,16 +88,14 @@ package struct NodeBackup: Sendable {
     return request
   }
 
-  /// Downloads a new archive of the node to `path`, and then removes the archive from the node. If
-  /// `path` is nil, the download is discarded.
+  /// Downloads a new archive to `path`, or discards the download if `path` is nil.
   package func save(
     _ node: NodeSpec, includingData: Bool, to path: String?
   ) async throws(ForgeError) -> BackupReport {
     try await save(request(for: node, includingData: includingData), on: node, to: path)
   }
 
-  /// Saves an archive that includes a master's data to `path`, and verifies the archive. If
-  /// `isPartial` is true, a database that is down is left out of the archive.
+  /// Saves and verifies a master's data. If `isPartial`, a database that is down is left out.
   package func saveVerified(
     _ master: NodeSpec, isPartial: Bool = false, to path: String,
     progress: (String) -> Void = { _ in }
@@ -116,8 +111,8 @@ package struct NodeBackup: Sendable {
     }
   }
 
-  /// Returns an archive of a master whose services are stopped. The archive is written to `path`
-  /// and verified, or only kept in memory if `path` is nil.
+  /// Returns an archive of a master whose services are stopped. If `path` is nil, it is only kept
+  /// in memory, unverified.
   package func saveOffline(
     _ master: NodeSpec, to path: String?
   ) async throws(ForgeError) -> BackupArchive {

@@ -4,18 +4,14 @@ package import ForgeNodeProtocol
 package import ForgePlanning
 package import ForgePorts
 
-/// Manages a run's SSH connections, one per node. A connection is opened on first use and discarded
-/// when it breaks.
+/// A run's SSH connections, one per node, opened on first use and discarded when they break.
 package actor NodeConnections {
   private let ssh: SSHSpec
   private let keys: ClusterKeys
   private let shell: any RemoteShell
   private var open: [NodeName: any NodeConnection] = [:]
 
-  /// Connecting times out after 15 seconds, or after `limits.answer` if that is longer.
   package nonisolated let connectTimeout: Duration
-  /// A single query on a node times out after 30 seconds, or after `limits.answer` if that is
-  /// longer.
   package nonisolated let queryTimeout: Duration
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell) {
@@ -35,7 +31,7 @@ package actor NodeConnections {
     }
   }
 
-  /// Runs a task on a node and passes the task's output to `output`, without retaining any of it.
+  /// Runs a task on a node without retaining any of its output.
   package func stream(
     _ task: NodeTask, input: CommandInput? = nil, on node: NodeSpec, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -45,8 +41,6 @@ package actor NodeConnections {
     }
   }
 
-  /// Runs `body` with the node's connection, and discards the connection if `body` finds the node
-  /// unreachable.
   package func with<Value: Sendable>(
     _ node: NodeSpec,
     _ body: @Sendable (any NodeConnection) async throws(ForgeError) -> Value
@@ -61,8 +55,7 @@ package actor NodeConnections {
     }
   }
 
-  /// Writes a file on a node, unless the file already has the same content. Returns true if the
-  /// file was uploaded.
+  /// Writes a file on a node unless it has that content already, and returns whether it did.
   package func upload(
     _ artifact: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec,
     timeout: Duration, progress: @escaping @Sendable (Int64) -> Void = { _ in }
@@ -76,7 +69,6 @@ package actor NodeConnections {
     return true
   }
 
-  /// Runs `body` concurrently for each node, for at most `atOnce` nodes at a time.
   package nonisolated func onEach<Value: Sendable>(
     _ nodes: [NodeSpec], atOnce: Int = .max,
     _ body: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> Value
@@ -104,8 +96,8 @@ package actor NodeConnections {
     }
   }
 
-  /// Runs `body` for each node, for at most `atOnce` nodes at a time, and closes each node's
-  /// connection afterward. The results are in the same order as `nodes`.
+  /// Runs `body` for each node and then closes its connection. The results keep the order of
+  /// `nodes`.
   package nonisolated func visit<Value: Sendable>(
     _ nodes: [NodeSpec], atOnce: Int = .max,
     _ body: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> Value
@@ -125,8 +117,7 @@ package actor NodeConnections {
     }
   }
 
-  /// Reads the state of the masters' ZooKeeper and Exhibitor concurrently. The query runs on every
-  /// master, or only on the masters in `some` if that is given.
+  /// Reads the state of the masters' ZooKeeper and Exhibitor, querying only `some` if given.
   package nonisolated func readQuorum(
     _ masters: [NodeSpec], on some: [NodeSpec]? = nil
   ) async -> QuorumRound {
@@ -139,7 +130,7 @@ package actor NodeConnections {
     return QuorumRound(readings)
   }
 
-  /// Reads from each node what the node has recorded about its cluster.
+  /// Reads what each node has recorded about its cluster.
   package nonisolated func describe(
     _ nodes: [NodeSpec]
   ) async -> [NodeName: Result<NodeDescription, ForgeError>] {
@@ -149,7 +140,6 @@ package actor NodeConnections {
     }
   }
 
-  /// Runs `body` and then closes all connections, even if `body` throws.
   package nonisolated func closing<Value, Failure>(
     after body: () async throws(Failure) -> Value
   ) async throws(Failure) -> Value {
@@ -175,7 +165,6 @@ package actor NodeConnections {
     if let connection = open[node] { await discard(node, connection) }
   }
 
-  /// Returns the node's connection, and opens one first if necessary.
   package func connection(
     to node: NodeSpec, timeout: Duration? = nil
   ) async throws(ForgeError) -> any NodeConnection {

@@ -9,8 +9,7 @@ import ForgeSupport
 extension Observer {
   private var spec: ClusterSpec { blueprint.wanted.spec }
 
-  /// Reads the state of the cluster that is needed to plan the request. If `earlier` is given, its
-  /// node readings are reused and the nodes are not queried again.
+  /// Reads the state that is needed to plan the request, reusing the node readings of `earlier`.
   package func observe(
     awaitingShutdowns awaits: Bool = false, reusing earlier: ObservedCluster? = nil
   )
@@ -28,8 +27,8 @@ extension Observer {
     case .repair(.start): observed = try await observe(.start, Set(spec.nodes.map(\.name)), awaits)
     case .repair(.insideNodes): break
     case .restore(let restoration):
-      // A restore needs the lease (the run's lock) on the masters' hypervisors. The masters' VMs
-      // are therefore located if the run skips a hypervisor. Otherwise it holds every lease anyway.
+      // A restore needs the lease on the masters' hypervisors. The masters' VMs are therefore
+      // located if the run skips a hypervisor. Otherwise it holds every lease anyway.
       if !context.hypervisors.excluded.isEmpty {
         observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)
       }
@@ -58,8 +57,7 @@ extension Observer {
     return observed
   }
 
-  /// Reads the cluster's objects on the hypervisors. This needs no reachable node, SSH key or input
-  /// file.
+  /// Reads the cluster's objects on the hypervisors, which needs no node, SSH key or input file.
   package static func readHypervisorObjects(
     of spec: ClusterSpec, _ context: ForgeContext, reachableOnly: Bool = false
   )
@@ -112,8 +110,7 @@ extension Observer {
     return observed
   }
 
-  /// Returns the check that protects the masters' quorum, for a request that wipes a master or that
-  /// reboots one for `repair`. Returns nil for any other request.
+  /// Returns the quorum guard if the request wipes a master, or reboots one for `repair`.
   private func quorumGuard(_ observed: ObservedCluster) async -> QuorumGuard? {
     let request = blueprint.request
     let masters = spec.nodes(.master)
@@ -136,9 +133,8 @@ extension Observer {
       replicas: isEnsemble ? await reader.replicas(after: round, removing: wipedMasters) : [:])
   }
 
-  /// Returns the agents' persistent volumes that are missing from the ZooKeeper data of at least
-  /// one of `masters`, and the agents that cannot be asked for theirs. A master that cannot be
-  /// asked may lack any of them.
+  /// Returns the persistent volumes that the ZooKeeper data of any of `masters` lacks, and the
+  /// agents that cannot be asked for theirs. A master that cannot be asked may lack any volume.
   package func volumes(unknownTo masters: [NodeName]) async -> AgentSurvey {
     var survey = await survey()
     guard !survey.volumes.isEmpty else { return survey }
@@ -154,9 +150,9 @@ extension Observer {
     return survey
   }
 
-  /// Collects the agents' persistent volumes and tasks from both the agents and a master. The
-  /// agents respond even when Mesos has no leader, while the master also knows agents that are
-  /// unreachable or not in the cluster file.
+  /// Collects persistent volumes and tasks from the agents, which respond even without a Mesos
+  /// leader, and from a master, which also knows agents that are unreachable or not in the cluster
+  /// file.
   private func survey() async -> AgentSurvey {
     var survey = AgentSurvey()
     let mesos = MesosClient(spec, connections: connections)

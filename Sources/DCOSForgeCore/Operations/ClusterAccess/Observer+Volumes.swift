@@ -3,8 +3,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 
 extension Observer {
-  /// This timeout is short, because the operator is waiting for the confirmation prompt and a node
-  /// may be down.
+  /// A short timeout, because the operator is waiting for the prompt and a node may be down.
   private static let volumeLoginTimeout = Duration.seconds(5)
 
   /// Adds to `observed` whether the nodes' running VMs have DC/OS, and their persistent volumes.
@@ -33,8 +32,8 @@ extension Observer {
     }
   }
 
-  /// Adds to `observed` the tasks and persistent volumes of the agents whose disks the request
-  /// erases or replaces.
+  /// Adds the tasks and persistent volumes of the agents whose disks the request erases or
+  /// replaces.
   func addVolumes(to observed: inout ObservedCluster) async {
     let spec = blueprint.wanted.spec
     let request = blueprint.request

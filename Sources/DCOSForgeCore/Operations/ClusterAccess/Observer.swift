@@ -7,8 +7,7 @@ import ForgePorts
 import ForgeState
 import ForgeSupport
 
-/// Reads the cluster state that a plan is based on. It reads the hypervisors' objects first, and
-/// then the facts of all running nodes concurrently.
+/// A reader of the cluster state that a plan is based on.
 package struct Observer: Sendable {
   let blueprint: Blueprint
   let context: ForgeContext
@@ -20,11 +19,9 @@ package struct Observer: Sendable {
     self.connections = connections
   }
 
-  /// A node has this long to report its facts, unless `limits.answer` in the cluster file is
-  /// longer.
   private static let factsTimeout = Duration.seconds(60)
 
-  /// This is the timeout for connecting to a node that should not be running.
+  /// The timeout for connecting to a node that should not be running.
   private static let strayTimeout = Duration.seconds(3)
 
   /// Reads the state of the hypervisors and the nodes. Throws only if a hypervisor cannot be
@@ -106,8 +103,6 @@ package struct Observer: Sendable {
     return AttributeUpdate(record, of: agent, vm: vm, in: blueprint.wanted.spec).isDue
   }
 
-  /// Returns the Mesos leader's list of agents, queried through the first master that has reported
-  /// its facts.
   private func agentList(_ observed: ObservedCluster) async -> AgentsReport? {
     let spec = blueprint.wanted.spec
     for master in spec.nodes(.master) {
@@ -118,12 +113,11 @@ package struct Observer: Sendable {
     return nil
   }
 
-  /// Returns the nodes that respond although no hypervisor lists a VM for them, as happens after a
-  /// migration to another hypervisor.
+  /// Returns the nodes that respond although no hypervisor lists their VM, as after a migration.
   ///
-  /// The check is skipped until the masters have formed their first quorum, because most VMs have
-  /// yet to be created before then. On a bridged network it always runs, because the whole cluster
-  /// may be running on a hypervisor that the cluster file does not list.
+  /// The check is skipped before the first quorum, when most VMs have yet to be created. On a
+  /// bridged network it always runs, because the whole cluster may be on a hypervisor that the
+  /// cluster file does not list.
   func nodesRespondingWithoutVM(among missing: [NodeSpec], _ observed: ObservedCluster) async
     -> Set<NodeName>
   {
@@ -151,10 +145,9 @@ package struct Observer: Sendable {
     return Set(answers.filter { (try? $0.value.get()) != nil }.keys)
   }
 
-  /// Downloads the DC/OS configuration from the bootstrap node if a node has recorded a
-  /// configuration digest that does not match the local configuration. Returns nil otherwise. The
-  /// text is needed because a configuration from an earlier dcosforge release may differ only in
-  /// formatting, which a digest cannot show.
+  /// Downloads the DC/OS configuration from the bootstrap node if a node has recorded another
+  /// digest. An earlier release's configuration may differ only in formatting, which a digest
+  /// cannot show.
   private func generatedConfig(_ observed: ObservedCluster) async -> GenconfFiles? {
     guard let node = blueprint.wanted.spec.bootstrap, case .facts? = observed.nodes[node.name],
       blueprint.hasOtherInputs(observed)
@@ -194,7 +187,7 @@ package struct Observer: Sendable {
         observed.hypervisors[name] = try answers[name]?.get()
       }
       // If hypervisors share a data pool, each one also sees the disks that are attached to VMs on
-      // the others. Those must not be listed as kept disks, which are disks that no VM uses.
+      // the others. Those must not be listed as kept disks.
       let identity = blueprint.identity
       let attached = Set(
         identity.owned(among: observed.domains).flatMap(identity.disks).map(\.id.name))
@@ -215,9 +208,8 @@ package struct Observer: Sendable {
     }
   }
 
-  /// Queries the masters, and returns whether they keep their quorum without those in `stopping`,
-  /// and the order in which all masters should be shut down. Even if `stopping` is empty,
-  /// `checksPaths` makes this read which ports are blocked between the masters.
+  /// Returns whether the masters keep their quorum without `stopping`, and their shutdown order.
+  /// `checksPaths` reads the blocked ports between masters even if `stopping` is empty.
   func readMasters(
     stopping: [NodeName], checksPaths: Bool = false
   ) async -> (quorum: QuorumGuard, order: [NodeName]) {

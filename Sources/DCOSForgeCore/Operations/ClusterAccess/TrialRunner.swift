@@ -5,27 +5,23 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Tests agents by running a temporary Marathon app on each of them, and deletes the apps
-/// afterward.
+/// A runner of trials, each a temporary Marathon app on one agent.
 package struct TrialRunner: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
   private let connections: NodeConnections
   private let mesos: MesosClient
   private let origin: TrialRequest.Origin
-  /// This counter selects the master that relays the requests to Marathon. It advances only when
-  /// that master fails, because the master runs a watchdog that deletes abandoned test apps, and
-  /// that watchdog must receive every polling request.
+  /// The counter that selects the master that relays requests. It advances only on failure, because
+  /// that master's watchdog, which deletes abandoned trial apps, must receive every poll.
   private var round = 0
-  /// This is the reason why no further agent can be tested, or nil while testing can continue.
+  /// The reason why no further agent can be tested.
   private var blockingReason: String?
   private var hasUncheckedVolumes = false
-  /// This stays true as long as Marathon has confirmed the deletion of every app that was launched
-  /// to test an agent.
+  /// Whether Marathon has confirmed the deletion of every trial app.
   package private(set) var hasDeletedAllApps = true
 
-  /// A test task may take this long to launch, which allows for another framework holding a Mesos
-  /// offer for two minutes.
+  /// A timeout that allows for another framework holding a Mesos offer for two minutes.
   private static let launchTimeout = Duration.seconds(180)
   private static let leaderTimeout = Duration.seconds(60)
   private static let deleteTimeout = Duration.seconds(20)
@@ -43,8 +39,7 @@ package struct TrialRunner: Sendable {
     mesos = MesosClient(spec, connections: connections)
   }
 
-  /// Runs a test task on each agent through Marathon, and returns whether each one passed, failed
-  /// or was not tested. Throws only if the operator interrupts the run.
+  /// Runs a trial task on each agent. Throws only if the run is interrupted.
   package mutating func run(on agents: [NodeSpec]) async throws(ForgeError) -> [TrialResult] {
     let restore = await pendingRestore()
     blockingReason = restore.reason
@@ -137,8 +132,7 @@ package struct TrialRunner: Sendable {
     }
   }
 
-  /// Deletes the Marathon apps that test the agents, including any that earlier runs left behind.
-  /// Returns true if all of them are gone.
+  /// Deletes the trial apps, including those of earlier runs, and returns whether all are gone.
   private mutating func delete(_ ids: [String], _ run: String) async -> Bool {
     var remaining = ids
     await Self.poll(context, for: Self.deleteTimeout) {
@@ -152,8 +146,8 @@ package struct TrialRunner: Sendable {
 
   private func hasEnded(_ run: String) -> Bool {
     let words = run.split(separator: "-").map { String($0) }
-    // A test app from another `up` is a leftover if this run is also an `up`, because the cluster's
-    // lock admits only one `up` at a time.
+    // A trial app from another `up` is a leftover if this run is also an `up`, because the
+    // cluster's lock admits only one `up` at a time.
     if origin == .up, words.first == origin.rawValue { return true }
     let began = Int64(words.last ?? "") ?? 0
     return began < context.clock.wallMilliseconds - LimitSpec.trialLimit.wholeMilliseconds
@@ -176,8 +170,7 @@ package struct TrialRunner: Sendable {
     }
   }
 
-  /// Polls until `isDone` returns true or the timeout expires. It calls `isDone` at least once, so
-  /// that an interrupted run still deletes its apps.
+  /// Polls `isDone` at least once, so that an interrupted run still deletes its apps.
   private static func poll(
     _ context: ForgeContext, for timeout: Duration, until isDone: () async -> Bool
   ) async {
@@ -191,21 +184,19 @@ package struct TrialRunner: Sendable {
   }
 }
 
-/// Tracks the temporary Marathon app that tests one agent.
 private struct AgentTrial {
   let id: String
   let hostname: String
-  /// This is the agent's result if its test task times out before it has clearly passed or failed.
+  /// The result so far, which stands if the trial times out undecided.
   private(set) var result: TrialResult
   private(set) var isDecided: Bool
   private var task: TrialReport.Status?
   private var unchangedSince = Moment(sinceStart: .zero)
 
-  /// A task must keep running for this long to pass, because a Mesos executor reports
-  /// `TASK_RUNNING` immediately after it forks.
+  /// The time a task must run to pass, because an executor reports `TASK_RUNNING` as soon as it
+  /// forks.
   private static let minimumRunningTime = Duration.seconds(2)
-  /// A test task that is not running counts as stuck once its status has been unchanged for this
-  /// long. If the test times out before this time has passed, the agent is reported as not tested.
+  /// The time with an unchanged status after which a task that is not running counts as stuck.
   private static let stagingTimeout = Duration.seconds(55)
   private static let noOfferReason = "Marathon got no suitable offer"
 

@@ -4,10 +4,9 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Caches which domains use each disk and network, for the safety checks that precede a destructive
-/// operation. Reading the usage is O(domains), so consecutive checks share one reading. A check
+/// A cache of which domains use each disk and network, because reading that is O(domains). A check
 /// that fails on cached data is repeated on a fresh reading, because the run's own steps may have
-/// removed the cause of the failure.
+/// removed the cause.
 struct UsageCache: Sendable {
   private typealias Entries<Usage: Sendable> = Locked<[String: (read: Moment, usage: Usage)]>
 

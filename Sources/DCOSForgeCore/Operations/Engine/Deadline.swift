@@ -3,10 +3,9 @@ package import ForgePorts
 
 /// Runs `body`, and cancels and awaits it if it has not finished by `moment`.
 ///
-/// After the deadline, a value that `body` still returns is used. An error of category `timeout` or
-/// `refused` from `body` is rethrown, because it is the most specific explanation. Any other error
-/// is replaced by the error from `expired`. An expired deadline is never reported as a
-/// cancellation, nor a cancellation as an expired deadline.
+/// After the deadline, a value from `body` is still used, and so is a `timeout` or `refused` error,
+/// which is the most specific explanation. `expired` replaces any other error. An expired deadline
+/// is never reported as a cancellation, nor the reverse.
 package func withDeadline<Value: Sendable>(
   _ moment: Moment, on clock: any ForgeClock, expired: @escaping @Sendable () -> ForgeError,
   _ body: @escaping @Sendable () async throws(ForgeError) -> Value

@@ -5,11 +5,11 @@ package import ForgePorts
 import ForgeRedaction
 import ForgeSupport
 
-/// Records the outcome and timing of one step. Times are measured from the start of the run.
+/// The outcome and timing of one step, measured from the start of the run.
 package struct StepRecord: Hashable, Sendable {
   package var step: PlannedStep
   package var outcome: StepOutcome
-  /// For a step that never started, this is the time at which the engine decided not to run it.
+  /// The time at which the step started, or at which the engine decided not to run it.
   package var started: Duration
   package var ended: Duration
 
@@ -20,16 +20,15 @@ package struct StepRecord: Hashable, Sendable {
     self.ended = ended
   }
 
-  /// This is the step's error, or nil if the step did not fail.
   package var failure: ForgeError? {
     if case .failed(let error) = outcome { error } else { nil }
   }
 }
 
-/// Executes the steps of a plan. Steps run as child tasks and return their outcomes. Only
-/// ``run(_:)`` changes the state of the run.
+/// The executor of a plan's steps. Steps run as child tasks, and only ``run(_:)`` changes the state
+/// of the run.
 package struct Engine: Sendable {
-  /// Runs one attempt of a step.
+  /// A function that runs one attempt of a step.
   package typealias Performer =
     @Sendable (PlannedStep, _ deadline: Moment) async throws(ForgeError)
     -> StepOutcome
@@ -38,8 +37,7 @@ package struct Engine: Sendable {
   let limits: ParallelSpec
   let perform: Performer
 
-  /// Runs a plan on behalf of a command, and emits the events that mark the start and the end of
-  /// the run.
+  /// Runs a plan between the events that mark the start and the end of a run.
   package static func run(
     _ plan: Plan, of cluster: String, within limits: ParallelSpec, as command: String,
     _ context: ForgeContext, _ perform: @escaping Performer
@@ -52,7 +50,6 @@ package struct Engine: Sendable {
     return report
   }
 
-  /// Runs a plan until every step has an outcome: changed, unchanged, failed, skipped or stopped.
   func run(_ plan: Plan) async -> [StepRecord] {
     var scheduler = Scheduler(plan: plan, limits: limits)
     return await withTaskGroup(of: (Int, StepRecord).self) { group in
@@ -72,15 +69,13 @@ package struct Engine: Sendable {
 
   private var elapsed: Duration { context.clock.now.since(context.start) }
 
-  /// Emits a `stepFinished` event for each of the given steps, which never started.
   private func emitFinished(_ records: ArraySlice<StepRecord>) {
     for record in records { context.emit(.stepFinished(record.step.id, record.outcome)) }
   }
 
-  /// Runs a step, with retries, until it succeeds, fails permanently or times out.
   private func attempt(_ step: PlannedStep) async -> StepRecord {
-    // Waiting for the lease (this run's lock on the cluster) does not count toward the step's time,
-    // and the operator may interrupt the run during that wait.
+    // Waiting for the lease does not count toward the step's time, and the operator may interrupt
+    // the run during that wait.
     try? await LeaseFence.pass()
     guard !context.stop.isRaised, !Task.isCancelled else {
       context.emit(.stepFinished(step.id, .stopped))

@@ -4,31 +4,30 @@ package import ForgePlanning
 package import ForgePorts
 import ForgeSupport
 
-/// Bundles the dependencies through which an operation reaches the outside world, such as
-/// hypervisors, SSH and the clock.
+/// The dependencies through which an operation reaches the outside world.
 package struct ForgeContext: Sendable {
   package var hypervisors: Hypervisors
   package var shell: any RemoteShell
   package var clock: any ForgeClock
   package var buildSeed: SeedBuilder
-  /// Receives the run's events in the order in which they occurred. It is called from many tasks.
+  /// The receiver of the run's events, in order. It is called from many tasks.
   package var sink: @Sendable (Event) -> Void
   package var stop: StopSignal
-  /// Seeds the random jitter of the delays between retries.
+  /// The seed for the jitter of retry delays.
   package var jitterSeed: UInt64
-  /// Backups are written to this directory. If it is nil, no backup is kept.
+  /// The directory for backups, or nil to keep none.
   package var backups: String?
-  /// Downloads an input file once a plan is known to need that file.
+  /// The downloader of an input file, called once a plan is known to need the file.
   package var download: InputFile.Downloader?
-  /// The elapsed time of every event is measured from this moment, at which the run started.
+  /// The start of the run, from which every event's elapsed time is measured.
   package var start: Moment {
     get { origin.withLock(\.self) }
     set { origin = Locked(newValue) }
   }
-  /// All copies of the context share it, so that they agree after ``skipping(_:)``.
+  /// The start, which all copies of the context share so that they agree after ``skipping(_:)``.
   private var origin: Locked<Moment>
 
-  /// Creates a context, and takes the clock's current time as the start of the dcosforge run.
+  /// Creates a context whose run starts at the clock's current time.
   package init(
     hypervisors: Hypervisors, shell: any RemoteShell, clock: any ForgeClock,
     buildSeed: @escaping SeedBuilder, sink: @escaping @Sendable (Event) -> Void,
@@ -61,7 +60,6 @@ package struct ForgeContext: Sendable {
     return context
   }
 
-  /// Sends an event that is stamped with the current time.
   package func emit(_ kind: Event.Kind, idle: Duration = .zero) {
     var event = Event(
       elapsed: clock.now.since(start), wallMilliseconds: clock.wallMilliseconds, kind: kind)

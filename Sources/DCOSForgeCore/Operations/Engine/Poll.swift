@@ -4,25 +4,23 @@ import ForgeSupport
 
 package enum PollResult<Value> {
   case done(Value)
-  /// The condition is not met yet. The values are the current status text and the error to throw if
-  /// the poll times out.
+  /// An unmet condition, with its status text and the error to throw if the poll times out.
   case pending(String, ForgeError)
-  /// The check failed in a way that waiting cannot fix, so the poll ends at once.
+  /// A failure that waiting cannot fix.
   case failed(ForgeError)
 }
 
 package enum PollInterval: Sendable {
   case fixed(Duration)
-  /// The interval is at least as long as the previous check took, so that a slow node spends no
-  /// more than half of its time on checks.
+  /// An interval no shorter than the last check, so that checks take at most half a slow node's
+  /// time.
   case atLeast(Duration)
-  /// The interval is at least as long as the previous check took, and grows to a tenth of the time
-  /// for which the status has been unchanged.
+  /// An interval no shorter than the last check, which grows to a tenth of the time for which the
+  /// status has been unchanged.
   case backoff(from: Duration, upTo: Duration?)
 
-  /// Returns the delay before the next check. `total` is the poll's timeout. Except with `backoff`,
-  /// a short timeout shortens the delay, because the poll would otherwise give up long before its
-  /// timeout.
+  /// Returns the delay before the next check. Except with `backoff`, a short `total` timeout
+  /// shortens it, because the poll would otherwise give up long before its timeout.
   fileprivate func next(checkTook: Duration, unchangedFor: Duration, total: Duration) -> Duration {
     switch self {
     case .fixed(let interval): return min(interval, total / 10)
@@ -34,17 +32,15 @@ package enum PollInterval: Sendable {
   }
 }
 
-/// Accumulates an upper bound on the time that a step wasted by sleeping between checks after the
-/// condition that it polls was already met.
+/// An upper bound on the time that a step slept after the condition that it polls was met.
 enum PollLag {
   @TaskLocal static var total: Locked<Duration>?
 }
 
 extension ForgeContext {
   /// Repeats `check` until it is done or fails, the run is interrupted, or the next check would
-  /// start after the deadline. `onChange` receives each status that differs from the previous one.
-  /// If the deadline interrupts a check or a pause, the error of the last completed check is
-  /// thrown.
+  /// start after the deadline. If the deadline interrupts a check or a pause, the error of the last
+  /// completed check is thrown.
   package func poll<Value>(
     until deadline: Moment, every interval: PollInterval,
     onChange: (String, ForgeError) -> Void = { _, _ in },

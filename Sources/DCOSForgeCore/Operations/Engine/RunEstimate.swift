@@ -2,17 +2,14 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Estimates how long a plan will take to run, by simulating it many times.
+/// An estimate of how long a plan takes, from simulating it many times.
 package struct RunEstimate: Hashable, Sendable {
-  /// This is the median duration of the simulated runs.
+  /// The median duration of the simulated runs.
   package let likely: Duration
-  /// Eight out of ten simulated runs have a duration within this range.
+  /// The range that holds eight out of ten simulated runs.
   package let range: ClosedRange<Duration>
-  /// This is the duration of the most recent run that had the same steps, or nil if there was no
-  /// such run.
+  /// The duration of the most recent run that had the same steps.
   package let last: Duration?
-  /// This is true if no earlier run was recorded, so that the estimate uses only each step kind's
-  /// default duration.
   private let usesDefaultDurations: Bool
 
   /// What a step waits for on the masters, which takes most of its time.
@@ -38,7 +35,7 @@ package struct RunEstimate: Hashable, Sendable {
     }
   }
 
-  /// Identifies a group of steps that take about the same time.
+  /// A group of steps that take about the same time.
   private struct StepGroup: Hashable {
     let kind: StepKind
     let wait: MasterWait
@@ -66,24 +63,20 @@ package struct RunEstimate: Hashable, Sendable {
 
   private typealias Times = [StepGroup: [Duration]]
 
-  /// At most this many runs are simulated. Large plans get fewer simulations.
   private static let maximumSimulations = 100
   private static let steps = 50_000
-  /// A whole run may be this many percent faster or slower than earlier runs, because the load on
-  /// the machines varies. The value is calibrated so that the range holds 80% of a simulated
-  /// cluster's runs.
+  /// How much faster or slower than earlier runs a run may be, because the machines' load varies.
+  /// It is calibrated so that the range holds 80% of a simulated cluster's runs.
   private static let speedSpreadPercent = 24
   private static let usualVerification = Duration.seconds(10)
   /// The time in which a master is back after a boot, even on a fast host. DC/OS 1.11.2 and 2.2.1
   /// took 82 to 163 s, of which Exhibitor's polls are 60 s.
   private static let masterBoot = Duration.seconds(150)
-  /// Recorded durations are capped at this value.
   private static let maximumStepDuration = Duration.seconds(7 * 24 * 3600)
 
-  /// Simulates the plan many times, using the durations that each kind of step had in the `past`
-  /// runs. A kind of step that no past run had gets its default duration, scaled by the speed of
-  /// the past runs. Returns nil if the plan changes nothing. Also returns nil for the first run on
-  /// emulated VMs, whose speed depends on the hypervisor's hardware.
+  /// Simulates the plan with the step durations of `past` runs, or else with defaults scaled to
+  /// their speed. Returns nil if the plan changes nothing, and for the first run on emulated VMs,
+  /// whose speed depends on the hypervisor's hardware.
   package init?(_ plan: Plan, of spec: ClusterSpec, from past: [[StepRecord]]) {
     let masters = Set(spec.nodes(.master).map(\.name))
     let runs = past.map { Self.times($0, masters) }.filter { !$0.isEmpty }
@@ -139,7 +132,6 @@ package struct RunEstimate: Hashable, Sendable {
     return usual > .zero ? min(recorded / usual, 100) : 1
   }
 
-  /// Records when a running step of the simulation will finish.
   private struct StepCompletion: Comparable {
     var time: Duration
     var index: Int
@@ -147,8 +139,7 @@ package struct RunEstimate: Hashable, Sendable {
     static func < (one: Self, other: Self) -> Bool { one.time < other.time }
   }
 
-  /// Returns the length of a simulated run, in which steps are scheduled as in a real run and each
-  /// step takes the time that `duration` returns.
+  /// Returns the length of a simulated run, whose steps are scheduled as in a real one.
   private static func length(
     of plan: Plan, from beginning: Scheduler, _ duration: (PlannedStep) -> Duration
   ) -> Duration {
@@ -168,7 +159,7 @@ package struct RunEstimate: Hashable, Sendable {
     }
   }
 
-  /// Returns the estimate as a line for the operator, such as `Takes about 14 min (11 to 19)`.
+  /// The estimate as a line, such as `Takes about 14 min (11 to 19)`.
   package var text: String {
     let isShort = range.upperBound < .seconds(180)
     func number(_ time: Duration) -> Int64 {

@@ -2,9 +2,8 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Decides which steps of a plan may start, given their dependencies and the limits on parallelism.
-/// The scheduler is a value type without side effects. Steps are identified by their index in the
-/// plan.
+/// The logic that decides which steps may start, given their dependencies and `parallel` limits. It
+/// has no side effects, and identifies steps by their index in the plan.
 struct Scheduler: Sendable {
   private let steps: [PlannedStep]
   private let lanes: [Int]
@@ -12,34 +11,30 @@ struct Scheduler: Sendable {
   private let nodes: [NodeName?]
   private let waits: StepGraph
   private let limits: ParallelSpec
-  /// An element is true while the step with that index has neither started nor finished.
+  /// Whether each step has neither started nor finished.
   private var isWaiting: [Bool]
   private var pendingDependencies: [Int]
-  /// These queues contain the waiting steps whose dependencies have all finished.
+  /// The waiting steps whose dependencies have all finished.
   private var ready: [Queue: Heap<Int>] = [:]
-  /// These steps will be skipped, because a step that they require did not succeed.
+  /// The steps to skip, because a step that they require did not succeed.
   private var skipped: [(index: Int, outcome: StepOutcome)] = []
   private var running = 0
-  /// Each element is the number of further steps that may start under one of the cluster file's
-  /// `parallel` limits: `steps`, `machines`, `transfers` and `installs`, in that order.
+  /// The number of further steps that may start under each `parallel` limit: `steps`, `machines`,
+  /// `transfers` and `installs`.
   private var freeSlots: [Int]
-  /// These nodes currently count against the limit on nodes being set up at once
-  /// (`parallel.preparations`).
+  /// The nodes that count against `parallel.preparations`.
   private var preparing: Set<NodeName> = []
   private(set) var records: [StepRecord] = []
 
-  /// Identifies a queue of ready steps that count against the same `parallel` limits. Only the
-  /// first step of each queue is a candidate to start.
+  /// A queue of ready steps under the same `parallel` limits, of which only the first may start.
   private struct Queue: Hashable {
     let lane: Int
-    /// This tells how the queue's steps relate to the limit on nodes being set up at once
-    /// (`parallel.preparations`). It is true if they must acquire a slot for their node, false if
-    /// their node already holds one, and nil if they need none.
+    /// Whether the steps must acquire their node's `parallel.preparations` slot, or nil if they
+    /// need none.
     let startsNode: Bool?
 
-    /// These are all queues of ready steps, in the order in which they are scanned. A step whose
-    /// node lost its slot among the nodes being set up at once (`parallel.preparations`) thus moves
-    /// to the queue of steps that need a slot before that queue is scanned.
+    /// The queues in scanning order. A step whose node has lost its preparation slot moves to the
+    /// queue of steps that need a slot before that queue is scanned.
     static let all = Lane.allCases.indices.flatMap { lane in
       ([nil, false, true] as [Bool?]).map { Queue(lane: lane, startsNode: $0) }
     }
@@ -68,8 +63,7 @@ struct Scheduler: Sendable {
     return Queue(lane: lanes[index], startsNode: node.map { !preparing.contains($0) })
   }
 
-  /// Finishes the waiting steps that will never run, because a dependency did not succeed or the
-  /// run is stopping.
+  /// Finishes the steps that will never run, because a dependency failed or the run is stopping.
   mutating func skipSteps(isStopping: Bool, at now: Duration) -> ArraySlice<StepRecord> {
     let first = records.count
     if isStopping { skipped = steps.indices.map { ($0, .stopped) } }
@@ -83,8 +77,7 @@ struct Scheduler: Sendable {
     return records[first...]
   }
 
-  /// Fails the steps that are still waiting although no step is running. Such steps depend on a
-  /// step that is not in the plan.
+  /// Fails the steps that still wait when none runs, which depend on a step outside the plan.
   mutating func failBlockedSteps(at now: Duration) -> ArraySlice<StepRecord> {
     let first = records.count
     let finished = Set(records.map(\.step.id))
@@ -119,7 +112,6 @@ struct Scheduler: Sendable {
     return started
   }
 
-  /// Removes and returns the first ready step that the `parallel` limits allow to start.
   private mutating func dequeue() -> Int? {
     var first: (index: Int, queue: Queue)?
     for queue in Queue.all {
@@ -136,8 +128,6 @@ struct Scheduler: Sendable {
     return first.flatMap { ready[$0.queue]?.removeFirst() }
   }
 
-  /// Returns true if the step was queued while its node counted toward the limit on nodes being set
-  /// up at once (`parallel.preparations`), and the node has since given up its slot.
   private func hasLostPreparationSlot(_ index: Int, from queue: Queue) -> Bool {
     queue.startsNode == false && self.queue(of: index) != queue
   }
@@ -153,8 +143,6 @@ struct Scheduler: Sendable {
     return preparing.count < most || preparing.contains(node)
   }
 
-  /// Records the outcome of a step that ran, and stops counting the step against the `parallel`
-  /// limits.
   mutating func finish(_ index: Int, _ record: StepRecord) {
     running -= 1
     freeSlots[lanes[index]] += 1
@@ -163,9 +151,8 @@ struct Scheduler: Sendable {
 
   private mutating func record(_ index: Int, _ record: StepRecord) {
     records.append(record)
-    // The node keeps its slot among the nodes being set up at once (`parallel.preparations`) if its
-    // next setup step is ready, because a started VM keeps booting even before the step that waits
-    // for the boot starts.
+    // The node keeps its preparation slot if its next setup step is ready, because a started VM
+    // keeps booting even before the step that waits for the boot starts.
     var keepsSlot = false
     for follower in waits.followers[index] where isWaiting[follower] {
       pendingDependencies[follower] -= 1
@@ -185,8 +172,8 @@ struct Scheduler: Sendable {
 }
 
 extension StepOutcome {
-  /// Returns the outcome for the steps that require this step, or nil if they may run. A skipped
-  /// step always names the first failure in the chain, never another skipped step.
+  /// Returns the outcome for the steps that require this one, or nil if they may run. A skipped
+  /// step names the first failure in the chain.
   fileprivate func forDependents(of id: StepID) -> StepOutcome? {
     switch self {
     case .failed(let error): .skipped(because: id, error.description)

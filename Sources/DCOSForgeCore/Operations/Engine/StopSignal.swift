@@ -1,8 +1,7 @@
 internal import Synchronization
 
-/// Signals that the operator has asked to stop the run. The first Ctrl-C raises the signal. The
-/// engine checks it before starting a step, and every poll checks it between attempts. A second
-/// Ctrl-C cancels the run's task.
+/// A request to stop the run, raised by the first Ctrl-C and checked before each step and poll
+/// attempt. A second Ctrl-C cancels the run's task.
 package final class StopSignal: Sendable {
   private let raised = Atomic<Bool>(false)
 

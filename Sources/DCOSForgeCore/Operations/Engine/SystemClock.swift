@@ -1,7 +1,7 @@
 package import ForgePorts
 internal import FoundationEssentials
 
-/// Reads the workstation's real time, measured from the moment at which the clock is created.
+/// The workstation's real time, measured from the clock's creation.
 package struct HostClock<Base: Clock<Duration>>: ForgeClock {
   private let base: Base
   private let origin: Base.Instant
@@ -20,12 +20,10 @@ package struct HostClock<Base: Clock<Duration>>: ForgeClock {
   }
 }
 
-/// This clock stops while the workstation is suspended, so that closing a laptop does not make a
-/// step time out.
+/// A clock that stops during suspension, so that closing a laptop does not time a step out.
 package typealias SystemClock = HostClock<SuspendingClock>
 
-/// This clock keeps counting while the workstation is suspended. It suits leases, because other
-/// runs that wait for a lease to expire keep counting too.
+/// A clock that keeps counting during suspension, as other runs that wait for a lease do.
 package typealias ContinuousSystemClock = HostClock<ContinuousClock>
 
 extension SystemClock {

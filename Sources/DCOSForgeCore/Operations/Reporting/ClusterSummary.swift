@@ -2,8 +2,6 @@ package import ForgeModel
 import ForgeSupport
 
 extension ClusterSpec {
-  /// Returns a one-line description with the cluster's name, its number of nodes, and the number of
-  /// nodes in each role.
   package var summary: String {
     let roles = NodeRole.allCases.compactMap { role in
       let count = nodes(role).count
@@ -12,7 +10,6 @@ extension ClusterSpec {
     return "\(name) with \(nodes.count) nodes: \(roles.joined(separator: ", "))"
   }
 
-  /// Returns the lines of a table that lists the nodes as the cluster file defines them.
   package var nodeTable: [String] {
     var table = Table(header: ["NODE", "ROLE", "ADDRESS", "MAC", "MEMORY", "VCPUS", "DISK"])
     for node in nodes {

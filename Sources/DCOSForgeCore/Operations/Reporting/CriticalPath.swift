@@ -2,22 +2,19 @@ package import ForgeEngine
 package import ForgePlanning
 import ForgeSupport
 
-/// Describes the chain of steps that determined how long a run took. The chain is traced backward
-/// from the step that finished last, each time to the dependency that finished last. The planning
-/// time, the steps' durations and the time that `parallel` limits held the steps back add up to the
-/// run's duration.
+/// The chain of steps that determined how long a run took. Its planning, durations and waits add up
+/// to the run's duration.
 package struct CriticalPath: Hashable, Sendable {
-  /// The steps are in execution order. Steps that neither took time nor waited are omitted.
+  /// The steps in execution order, without those that neither took time nor waited.
   package let steps: [StepID]
-  /// This is the sum of the steps' durations, excluding planning and waits.
+  /// The sum of the steps' durations, excluding planning and waits.
   package let duration: Duration
-  /// This is the time that passed before the run's first step started.
+  /// The time before the run's first step started.
   package let planning: Duration
-  /// Each value is how long the step was ready but held back by a `parallel` limit of the cluster
-  /// file.
+  /// How long each step was ready but held back by a `parallel` limit.
   package let waits: [StepID: Duration]
 
-  /// Waits shorter than this are only the scheduler's own latency, and are not shown.
+  /// The shortest wait that is shown. Anything shorter is the scheduler's own latency.
   private static let shortestWait = Duration.milliseconds(500)
 
   package init(_ records: [StepRecord]) {
@@ -43,14 +40,11 @@ package struct CriticalPath: Hashable, Sendable {
 
   package var total: Duration { waits.values.reduce(planning + duration, +) }
 
-  /// Returns how long a `parallel` limit held the step back, or nil if that wait is too short to
-  /// show.
   package func shownWait(before step: StepID) -> Duration? {
     waits[step].flatMap { $0 < Self.shortestWait ? nil : $0 }
   }
 
-  /// Returns the path as one line, such as `plan → pool → wait for a slot (2m03s) → machine
-  /// lxb001`.
+  /// The path as one line, such as `plan → pool → wait for a slot (2m03s) → machine lxb001`.
   package var text: String {
     let parts = steps.flatMap { step in
       (shownWait(before: step).map { ["wait for a slot (\($0.brief))"] } ?? []) + [step.description]

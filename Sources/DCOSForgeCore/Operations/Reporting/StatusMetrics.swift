@@ -3,18 +3,15 @@ package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Formats a cluster's health as Prometheus metrics, for the node exporter's textfile collector.
-/// The output follows version 0.0.4 of Prometheus's text exposition format. Each metric's HELP and
-/// TYPE lines appear once, before its samples. Backslashes, quotes and line feeds in label values
-/// are escaped, and the text ends with a line feed.
+/// A cluster's health in version 0.0.4 of Prometheus's text exposition format, for the node
+/// exporter's textfile collector.
 package struct StatusMetrics: Sendable {
   private let cluster: String
   private let health: ClusterHealth
   private let time: Int64
   private let toleratesMasterFailure: Bool
 
-  /// Creates the metrics for a health reading that was taken at `time`, in milliseconds since the
-  /// Unix epoch.
+  /// Creates the metrics for a reading at `time`, in milliseconds since the Unix epoch.
   package init(_ spec: ClusterSpec, _ health: ClusterHealth, at time: Int64) {
     cluster = spec.name
     self.health = health
@@ -75,8 +72,6 @@ package struct StatusMetrics: Sendable {
     [("node", node.node.description), ("role", node.role.rawValue)]
   }
 
-  /// Returns whether the node's VM is running. Returns nil if dcosforge did not create the node's
-  /// machine, or if its hypervisor did not respond.
   private static func isRunning(_ machine: NodeObservation.Machine) -> Bool? {
     switch machine {
     case .domain(let state): state == .running

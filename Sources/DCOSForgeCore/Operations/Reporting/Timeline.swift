@@ -1,30 +1,26 @@
 package import ForgeEngine
 package import ForgePlanning
 
-/// Describes when each step of a run was active, and how much later it could have finished without
-/// delaying the run.
+/// The times at which the steps of a run were active, with their slack.
 package struct Timeline: Sendable {
-  /// Represents a step that took time or failed.
+  /// A step that took time or failed.
   package struct Bar: Sendable {
     package let record: StepRecord
-    /// This is how much later the step could have finished without delaying the end of the run.
+    /// How much later the step could have finished without delaying the run.
     package let slack: Duration
-    /// This is true if the step is on the run's critical path.
     package let isCritical: Bool
 
     package var id: StepID { record.step.id }
     package var duration: Duration { record.ended - record.started }
   }
 
-  /// Each bar shows when one step was active. The bars are in the order in which their steps
-  /// started.
+  /// The bars, in the order in which their steps started.
   package let bars: [Bar]
   package let path: CriticalPath
-  /// This is the time at which the last step finished, measured from the start of the run.
+  /// The end of the last step, measured from the start of the run.
   package let end: Duration
 
-  /// Creates the timeline of a run from the results of its steps, which must be in the order in
-  /// which the steps finished.
+  /// Creates a timeline from `records`, which must be in the order in which the steps finished.
   package init(_ records: [StepRecord]) {
     let end = records.map(\.ended).max() ?? .zero
     let path = CriticalPath(records)

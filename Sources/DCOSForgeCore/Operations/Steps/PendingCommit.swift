@@ -12,8 +12,7 @@ package final class PendingCommit: Sendable {
   private let advanceGenerations: Advance
   private let held = Locked<Set<NodeName>>([])
 
-  /// Creates the pending form of `commit`, which calls `advanceGenerations` with the generations
-  /// that the state directory must go past.
+  /// Creates a pending commit, which passes `advanceGenerations` the generations to go past.
   package init(_ commit: Commit? = nil, advanceGenerations: @escaping Advance = { _ in }) {
     self.commit = commit
     self.advanceGenerations = advanceGenerations

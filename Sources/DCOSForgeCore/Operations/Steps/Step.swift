@@ -2,20 +2,20 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Implements one kind of step, whose stored properties are its inputs and outputs. Every step must
-/// be idempotent, because it may be killed at any point and run again. Its order, timeout and retry
-/// policy are defined in its row of `StepCatalog`.
+/// One kind of step, whose stored properties are its inputs and outputs. It must be idempotent,
+/// because it may be killed at any point and run again. `StepCatalog` defines its order, timeout
+/// and retry policy.
 protocol Step: Sendable {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome
 }
 
-/// Passes a value from the step that produces it to later steps of the same run.
+/// A value that a step passes to later steps of the same run.
 struct StepOutput<Value: Sendable>: Sendable {
   let name: StepValue
   private let stored: Locked<Value?>
 
-  /// Creates the holder for a value that one step passes to later steps. `observed` is the value
-  /// that planning found, which is used if the run skips the producing step.
+  /// Creates an output. `observed` is the value from planning, used if the producing step is
+  /// skipped.
   init(_ name: StepValue, observed: Value? = nil) {
     self.name = name
     stored = Locked(observed)
@@ -23,11 +23,10 @@ struct StepOutput<Value: Sendable>: Sendable {
 
   func set(_ value: Value) { stored.withLock { $0 = value } }
 
-  /// Returns a read-only view of the value for the steps that consume it.
   var input: StepInput<Value> { StepInput(name: name, stored: stored) }
 }
 
-/// Reads the ``StepOutput`` of an earlier step.
+/// A read-only view of an earlier step's ``StepOutput``.
 struct StepInput<Value: Sendable>: Sendable {
   let name: StepValue
   fileprivate let stored: Locked<Value?>

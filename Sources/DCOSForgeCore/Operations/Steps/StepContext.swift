@@ -9,10 +9,9 @@ import ForgePorts
 import ForgeRedaction
 import ForgeSupport
 
-/// Provides the dependencies and the deadline for one attempt of a step.
+/// The dependencies and the deadline for one attempt of a step.
 struct StepContext: Sendable {
   let id: StepID
-  /// The step is canceled if it is still running at this moment.
   private(set) var deadline: Moment
   let blueprint: Blueprint
   private(set) var forge: ForgeContext
@@ -21,11 +20,10 @@ struct StepContext: Sendable {
   let machines: Provisioner
   let gate: LossGate
   let commit: PendingCommit
-  /// Describes the restore that recreates lost masters from a surviving master's data instead of
-  /// from a backup. ``SaveSurvivorStep`` adds that master's archive to it.
+  /// The restore of lost masters from a survivor's data, whose archive ``SaveSurvivorStep`` adds.
   let rebuild: Locked<Restoration>
   let agentGuard: Locked<SharedPoll>
-  /// The final health check stores its result here once all nodes are healthy.
+  /// The result of the final health check, once all nodes are healthy.
   let verdict: Locked<ClusterHealth?>
 
   private static let pollInterval = Duration.milliseconds(250)
@@ -34,7 +32,6 @@ struct StepContext: Sendable {
   var limits: LimitSpec { spec.limits }
   var now: Moment { forge.clock.now }
 
-  /// Returns a copy of the context whose deadline is at most `timeout` from now.
   func limited(to timeout: Duration) -> StepContext {
     var context = self
     context.deadline = min(deadline, now.advanced(by: timeout))
@@ -50,8 +47,7 @@ struct StepContext: Sendable {
 
   func progress(_ detail: String) { forge.emit(.stepProgress(id, detail: detail)) }
 
-  /// Returns a callback that reports a transfer's progress once per 10 percent, such as `base.qcow2
-  /// 40%`.
+  /// Returns a callback that reports a transfer once per 10 percent, such as `base.qcow2 40%`.
   func transferProgress(of total: Int64, name: String = "") -> @Sendable (Int64) -> Void {
     let reported = Locked<Int64>(0)
     return { sent in
@@ -72,7 +68,7 @@ struct StepContext: Sendable {
     }
   }
 
-  /// Runs a task on a node and reports each line of the task's standard error as progress.
+  /// Runs a task on a node, and reports its standard error as progress.
   func runWithProgress(
     _ task: NodeTask, on node: NodeSpec, timeout: Duration
   ) async throws(ForgeError) -> CommandResult {
@@ -85,8 +81,7 @@ struct StepContext: Sendable {
     }
   }
 
-  /// Uploads a file and reports the progress, unless the node already has the file. Returns true if
-  /// the file was uploaded.
+  /// Uploads a file unless the node already has it, and returns whether it did.
   @discardableResult
   func upload(
     _ file: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec
@@ -98,8 +93,8 @@ struct StepContext: Sendable {
   }
 
   /// Polls a condition until the deadline, and reports its status as progress. A check that the
-  /// deadline interrupted is inconclusive, so the error of the previous check is thrown instead, or
-  /// `timeout` if there was no previous check.
+  /// deadline interrupted is inconclusive, so the previous check's error is thrown, or else
+  /// `timeout`.
   func wait<Value>(
     timeout: ForgeError, maxInterval: Duration? = nil, for check: () async -> PollResult<Value>
   ) async throws(ForgeError) -> Value {
@@ -116,8 +111,7 @@ struct StepContext: Sendable {
       })
   }
 
-  /// Adds the cause to an error about unresponsive nodes, if libvirt reports a fault for one of
-  /// their VMs. Other errors are returned unchanged.
+  /// Adds to an error about unresponsive nodes the fault that libvirt reports for one of their VMs.
   func addingVMFault(of nodes: [NodeSpec], to error: ForgeError) async -> ForgeError {
     guard [.nodeSilent, .portsSilent].contains(error.code) else { return error }
     for node in nodes where node.existing == nil {
@@ -134,8 +128,7 @@ struct StepContext: Sendable {
 
   var faultWatch: FaultWatch { FaultWatch(spec, connections: connections, clock: forge.clock) }
 
-  /// Returns a health reader for the given nodes, or for all nodes if `nodes` is nil. The reader
-  /// also runs DC/OS's own checks.
+  /// Returns a reader that also runs DC/OS's own checks, on all nodes by default.
   func healthReader(for nodes: [NodeSpec]? = nil) -> HealthReader {
     var spec = spec
     if let nodes { spec.nodes = nodes }

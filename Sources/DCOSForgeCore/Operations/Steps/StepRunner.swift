@@ -7,7 +7,7 @@ package import ForgePlanning
 package import ForgePorts
 import ForgeSupport
 
-/// Runs the steps of a plan, and passes the results of each step to the later steps that need them.
+/// The runner of a plan's steps, which passes their results to later steps.
 package struct StepRunner: Sendable {
   private let plan: Plan
   private let blueprint: Blueprint
@@ -24,9 +24,8 @@ package struct StepRunner: Sendable {
   private let installer: StepOutput<SHA256Sum>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
-  /// Creates the runner for a plan. `hosts` describes each hypervisor, and `servedInstaller` is the
-  /// checksum of the `dcos_install.sh` that the bootstrap node serves, both as observed during
-  /// planning.
+  /// Creates a runner. `hosts` and `servedInstaller`, the checksum of the served `dcos_install.sh`,
+  /// are as observed during planning.
   package init(
     _ plan: Plan, blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
     hosts: [String: HostFacts], servedInstaller: SHA256Sum?, commit: PendingCommit = PendingCommit()
@@ -50,12 +49,9 @@ package struct StepRunner: Sendable {
 
   private var spec: ClusterSpec { blueprint.wanted.spec }
 
-  /// Returns the planned losses, such as erased disks and interrupted services, that this run has
-  /// caused so far.
   package var incurredLosses: [Loss] { gate.incurred }
 
-  /// This is the cluster's health at the time when a `health` step of this run found all nodes
-  /// healthy, or nil if none did.
+  /// The cluster's health, once a `health` step has found all nodes healthy.
   package var health: ClusterHealth? { verdict.withLock(\.self) }
 
   /// Runs one attempt of a step.
@@ -92,9 +88,9 @@ package struct StepRunner: Sendable {
     }
   }
 
-  /// Adds advice about the hypervisor's firewall if the error could be caused by blocked VM
-  /// traffic. Docker sets the hypervisor's forwarding policy to drop, which libvirt's nftables
-  /// rules cannot override (moby/moby issue 52612).
+  /// Adds advice about the hypervisor's firewall if blocked VM traffic could cause the error.
+  /// Docker sets the forwarding policy to drop, which libvirt's nftables rules cannot override
+  /// (moby/moby issue 52612).
   static func addingHostFirewall(
     to error: ForgeError, of node: NodeSpec, _ mode: NetworkSpec.Mode, in step: StepKind? = nil
   ) -> ForgeError {

@@ -1,7 +1,6 @@
 package import ForgeHealth
 
-/// Defines the IDs that commands print, so that `dcosforge explain` can describe them. One ID may
-/// have several meanings, each of a different kind.
+/// The IDs that commands print, for `explain`. An ID may have meanings of several kinds.
 package enum Glossary {
   package struct Term: Encodable, Sendable {
     package var id: String
@@ -15,7 +14,7 @@ package enum Glossary {
     let kind: String
     let rows: [(ids: [String], meaning: String)]
 
-    /// Parses `lines`, in which each line has the form `ID, ID: meaning`.
+    /// Parses lines of the form `ID, ID: meaning`.
     init(_ kind: String, _ lines: String) {
       self.kind = kind
       rows = lines.split(separator: "\n").map { line in
@@ -34,8 +33,7 @@ package enum Glossary {
     warnings, genconf,
   ].flatMap(\.terms)
 
-  /// Maps the ID of a problem that `repair` lists to the ID of the known fault that `diagnose`
-  /// reports for the same problem.
+  /// The known fault that `diagnose` reports for each problem that `repair` lists under another ID.
   private static let aliases = [
     "machine-stopped": "machine-off", "machine-missing": "machine-gone",
     "half-installed": "leftovers", "foreign-object": "machine-foreign",

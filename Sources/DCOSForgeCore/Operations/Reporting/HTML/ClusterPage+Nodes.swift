@@ -7,8 +7,7 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 extension ClusterPage {
-  /// The page shows at most this many nodes. In a larger cluster, the least healthy nodes are
-  /// chosen.
+  /// The maximum number of nodes shown, of which the least healthy are chosen.
   static let nodeLimit = 200
 
   private var shownNodes: [NodeHealth] {
@@ -29,7 +28,6 @@ extension ClusterPage {
 
   // MARK: the map
 
-  /// Renders the "Nodes" section, which groups the nodes by hypervisor.
   var nodes: HTML {
     let byHost = Dictionary(grouping: shownNodes, by: hypervisor)
     let hosts = spec.hypervisors.compactMap { host -> HTML? in
@@ -43,8 +41,6 @@ extension ClusterPage {
     return section("Nodes", survival + hosts + elsewhere + omittedNodesNote)
   }
 
-  /// Returns the name of the node's hypervisor, or nil if the node is an existing machine or its
-  /// hypervisor is unknown.
   private func hypervisor(of node: NodeHealth) -> String? {
     if node.machine == .existing { return nil }
     guard spec.hypervisors.count > 1 else { return spec.hypervisors.first?.name }
@@ -86,9 +82,8 @@ extension ClusterPage {
       ] + (links.map { $0.isEmpty ? [] : [HTML.tag("div", [:], $0)] } ?? []))
   }
 
-  /// Returns the worst state among the node's components, disregarding those that are ignored or
-  /// blocked by another failure. A node whose only unhealthy components are blocked ones is shown
-  /// as unknown, not as failed.
+  /// Returns the worst state among the node's components that are neither ignored nor blocked. A
+  /// node whose only unhealthy components are blocked is unknown, not failed.
   private static func state(of node: NodeHealth) -> HealthState {
     let own =
       node.components.filter { $0.waitsOn == nil && $0.state != .ignored }
@@ -118,8 +113,6 @@ extension ClusterPage {
 
   // MARK: the checks
 
-  /// Renders the "Checks" section: a matrix of nodes and health checks, followed by a description
-  /// of each problem.
   var checks: HTML {
     let components = HealthComponent.allCases.filter { component in
       shownNodes.contains { $0[component] != nil }

@@ -6,19 +6,16 @@ import ForgeState
 import ForgeSupport
 
 extension ClusterPage {
-  /// The page's tables list at most `stepLimit` steps and `runLimit` runs.
   private static let stepLimit = 2000
   private static let runLimit = 20
-  /// The comparison with the previous run lists at most this many steps.
   private static let differenceLimit = 10
 
-  /// Returns the most recent run that changed something or failed, because a run without changes is
-  /// of little interest. If there is no such run, returns the most recent run of all.
+  /// The latest run that changed something or failed, if any, because others are of little
+  /// interest.
   private var lastRun: PastRun? {
     history.runs.last { $0.changes > 0 || $0.status != .success } ?? history.runs.last
   }
 
-  /// Renders the sections about the last run, followed by the table of recent runs.
   var run: [HTML] {
     guard let run = lastRun else { return [] }
     let timeline = Timeline(run.records)
@@ -79,8 +76,7 @@ extension ClusterPage {
     ]
   }
 
-  /// Renders the radio buttons that zoom the timeline. The style sheet sets the timeline's width
-  /// according to the checked button.
+  /// The radio buttons that zoom the timeline, by way of the style sheet.
   private var widths: HTML {
     let widths: [(HTML, HTML)] = [
       ("once", "1×"), ("twice", "2×"), ("fourfold", "4×"), ("tenfold", "10×"),
@@ -132,7 +128,7 @@ extension ClusterPage {
     return gates.isEmpty ? [] : [section("Quorum evidence", gates)]
   }
 
-  /// Renders a table of the steps whose duration changed most since the previous run.
+  /// Renders the steps whose duration changed most since the previous run.
   private func differences(_ timeline: Timeline, _ before: PastRun?) -> [HTML] {
     guard let before else { return [] }
     let durations = Timeline(before.records).durations

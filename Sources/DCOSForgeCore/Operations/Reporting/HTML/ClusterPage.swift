@@ -8,8 +8,8 @@ package import ForgeRedaction
 package import ForgeState
 import ForgeSupport
 
-/// Renders a single HTML page with a cluster's nodes, health and last run. The page loads no
-/// resources, runs no scripts and contains no secrets.
+/// An HTML page with a cluster's nodes, health and last run. It loads no resources, runs no scripts
+/// and contains no secrets.
 package struct ClusterPage: Sendable {
   let spec: ClusterSpec
   let diagnosis: Diagnosis
@@ -18,7 +18,7 @@ package struct ClusterPage: Sendable {
   private let secrets: Redaction
   private let isSimulated: Bool
 
-  /// `time` is when the cluster's state was read, in milliseconds since the Unix epoch.
+  /// Creates a page for the state that was read at `time`, in milliseconds since the Unix epoch.
   package init(
     _ spec: ClusterSpec, _ diagnosis: Diagnosis, _ history: RunHistory, at time: Int64,
     without secrets: Redaction, isSimulated: Bool = false
@@ -49,8 +49,6 @@ package struct ClusterPage: Sendable {
     return "<!doctype html>\n" + HTML.tag("html", ["lang": "en"], [head, body]).markup + "\n"
   }
 
-  /// Writes the page with mode 0600, atomically replacing any existing file, and returns `path`.
-  /// Throws an error of category `configuration` if the file cannot be written.
   package func write(to path: String) throws(ForgeError) -> String {
     let file = try AtomicFile(at: path)
     try file.write(Array(document.utf8))
@@ -60,14 +58,14 @@ package struct ClusterPage: Sendable {
 
   private var sections: [HTML] { cause + [nodes, checks] + run }
 
-  /// Converts untrusted text to HTML by escaping it and redacting secrets.
+  /// Escapes untrusted text and redacts its secrets.
   func text(_ text: String) -> HTML { HTML(text, without: secrets) }
 
   func section(_ title: HTML, _ content: [HTML]) -> HTML {
     HTML.tag("section", [:], [HTML.tag("h2", [:], [title])] + content)
   }
 
-  /// Renders a table that scrolls horizontally. The columns in `numbers` are right-aligned.
+  /// Renders a table whose columns in `numbers` are right-aligned.
   func table(_ header: [HTML], numbers: Range<Int> = 0..<0, _ rows: [[HTML]]) -> HTML {
     func row(_ name: StaticString, _ cells: [HTML]) -> HTML {
       HTML.tag(
@@ -85,8 +83,7 @@ package struct ClusterPage: Sendable {
     return scrolling(table)
   }
 
-  /// Wraps `content` in a scrolling container, which is focusable so that it can be scrolled with
-  /// the keyboard.
+  /// Wraps `content` in a container that is focusable, so that the keyboard can scroll it.
   func scrolling(_ content: HTML) -> HTML {
     HTML.tag("div", ["class": "scroll", "tabindex": "0"], [content])
   }
@@ -141,8 +138,6 @@ package struct ClusterPage: Sendable {
       ])
   }
 
-  /// Renders the "Root cause" section, with the evidence and the remedy. The result is empty if
-  /// nothing has failed.
   private var cause: [HTML] {
     guard let cause = diagnosis.health.firstCause else { return [] }
     var facts: [(HTML, HTML)] = []

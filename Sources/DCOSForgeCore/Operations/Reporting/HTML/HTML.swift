@@ -2,15 +2,13 @@ import ForgeEvents
 import ForgeRedaction
 import ForgeSupport
 
-/// Represents a fragment of safely escaped HTML. Untrusted text can enter only through
-/// ``init(_:without:)``, which escapes it and redacts secrets. Element and attribute names must be
-/// string literals.
+/// A fragment of safely escaped HTML. Untrusted text can enter only through ``init(_:without:)``,
+/// which escapes it and redacts secrets.
 struct HTML: Sendable, ExpressibleByStringLiteral {
   let markup: String
 
   init(stringLiteral text: StaticString) { markup = Self.escaped("\(text)") }
 
-  /// Creates HTML from untrusted text, which is escaped after its secrets are redacted.
   init(_ text: String, without secrets: Redaction) { markup = Self.escaped(secrets.text(text)) }
 
   private init(markup: String) { self.markup = markup }
@@ -31,14 +29,13 @@ struct HTML: Sendable, ExpressibleByStringLiteral {
     markup = "\((number * 1000).rounded() / 1000)\(unit)"
   }
 
-  /// Creates the content of a `style` element. The text is not escaped, so it must be a literal
-  /// without markup.
+  /// Creates the content of a `style` element. It is not escaped, so it must contain no markup.
   init(style: StaticString) { markup = "\(style)" }
 
   init(_ pieces: [HTML]) { markup = pieces.map(\.markup).joined() }
 
-  /// Escapes HTML's special characters. Characters that could mislead the reader, such as
-  /// bidirectional overrides, are replaced in the same way as in terminal output.
+  /// Escapes HTML's special characters, and replaces misleading ones such as bidirectional
+  /// overrides.
   private static func escaped(_ text: String) -> String {
     var escaped = ""
     for character in TerminalText(text).content.unicodeScalars {

@@ -1,10 +1,9 @@
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Defines the style of the HTML report for light and dark mode, narrow and wide screens, and
-/// print.
+/// The style of the HTML report.
 enum PageStyle {
-  /// Returns the page's Content Security Policy, which allows only this style sheet.
+  /// The page's Content Security Policy, which allows only this style sheet.
   static var policy: String {
     let sum = Data(SHA256.digest(of: Array("\(sheet)".utf8))).base64EncodedString()
     return "default-src 'none'; style-src 'sha256-\(sum)'; base-uri 'none'; form-action 'none'"

@@ -3,15 +3,14 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Draws the timeline of a run as SVG, with a lane for each node and a bar for each step.
-/// Horizontal positions are percentages of the width, so that the page can zoom the drawing.
+/// An SVG timeline of a run, with a lane for each node and a bar for each step. Horizontal
+/// positions are percentages, so that the page can zoom the drawing.
 struct TimelineDrawing {
-  /// Arranges the bars of one node in tracks, so that the bars within a track do not overlap.
+  /// The bars of one node, in tracks within which they do not overlap.
   private struct Lane {
     var node: NodeName?
     var tracks: [[Timeline.Bar]] = []
 
-    /// This is true if the lane contains a step that failed or is on the critical path.
     var hasCriticalOrFailedStep: Bool {
       tracks.contains { $0.contains { $0.isCritical || $0.record.failure != nil } }
     }
@@ -25,11 +24,10 @@ struct TimelineDrawing {
   private let timeline: Timeline
   private let text: (String) -> HTML
   private let lanes: [Lane]
-  /// This is the number of nodes that were omitted because the number of lanes is limited.
   let omittedNodeCount: Int
 
   private static let laneLimit = 60
-  /// This height and the sizes below are in pixels.
+  /// The height of a track, in pixels like the sizes below.
   private static let trackHeight = 20
   private static let laneGap = 8
   private static let axisHeight = 24
@@ -39,7 +37,7 @@ struct TimelineDrawing {
     1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 86400, 604_800,
   ]
 
-  /// The `text` closure converts untrusted text to HTML.
+  /// Creates a drawing that converts untrusted text to HTML with `text`.
   init(_ timeline: Timeline, of spec: ClusterSpec, text: @escaping (String) -> HTML) {
     self.timeline = timeline
     self.text = text
@@ -64,8 +62,8 @@ struct TimelineDrawing {
     }
   }
 
-  /// Returns a lane's sort key. The lane for cluster-wide steps comes first, then the nodes in the
-  /// order of the cluster file, then nodes that the file does not list.
+  /// Returns a sort key: the cluster's lane, then the cluster file's nodes in order, then other
+  /// nodes.
   private static func place(_ node: NodeName?, _ order: [NodeName: Int]) -> (Int, String) {
     guard let node else { return (0, "") }
     return (order[node] ?? .max, node.description)
@@ -75,7 +73,7 @@ struct TimelineDrawing {
     lane.tracks.count * Self.trackHeight + Self.laneGap
   }
 
-  /// Returns each lane with its offset from the top of the drawing, in pixels.
+  /// Each lane with its offset from the top, in pixels.
   private var positionedLanes: [(lane: Lane, top: Int)] {
     var top = Self.axisHeight
     return lanes.map { lane in
@@ -88,7 +86,6 @@ struct TimelineDrawing {
     HTML(Double(lanes.reduce(Self.axisHeight) { $0 + height($1) }))
   }
 
-  /// Renders the node names on the left, and the bars in a scrolling area beside them.
   var html: HTML {
     let labels = positionedLanes.map { lane, top in
       HTML.tag(

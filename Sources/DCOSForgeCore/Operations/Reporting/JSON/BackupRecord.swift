@@ -1,7 +1,7 @@
 import ForgeModel
 package import ForgePlanning
 
-/// Describes the archive that `backup` wrote, for JSON output.
+/// The JSON output of `backup`.
 package struct BackupRecord: Encodable, Sendable {
   var schema = 1
   var cluster: String
@@ -9,12 +9,11 @@ package struct BackupRecord: Encodable, Sendable {
   var bytes: Int64
   var sha256: String
   var version: String
-  /// The backup's creation time is in ISO 8601 format, in UTC.
+  /// The creation time, in ISO 8601 format in UTC.
   var created: String?
-  /// The archive lacks these files, because a scheduler or database did not provide them.
+  /// The files that the archive lacks, because a scheduler or database did not provide them.
   var missing: [String]
-  /// This is true if the archive's database files have a known format and were read back
-  /// successfully.
+  /// Whether the archive's database files have a known format and were read back successfully.
   var verified: Bool
 
   package init(cluster: String, _ archive: BackupArchive, missing: String) {

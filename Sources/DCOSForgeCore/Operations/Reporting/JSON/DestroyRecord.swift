@@ -1,8 +1,8 @@
-/// Lists the objects that `destroy` removed, for JSON output.
+/// The JSON output of `destroy`.
 package struct DestroyRecord: Encodable, Sendable {
   package var schema = 1
   package var cluster: String
-  /// Each entry describes one object, such as `domain dcos-lxb001`.
+  /// The removed objects, such as `domain dcos-lxb001`.
   package var removed: [String]
 
   package init(cluster: String, removed: [String]) {

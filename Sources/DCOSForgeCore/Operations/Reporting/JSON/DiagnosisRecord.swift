@@ -4,36 +4,33 @@ package import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Describes the result of `diagnose`, for JSON output.
+/// The JSON output of `diagnose`.
 package struct DiagnosisRecord: Codable, Sendable {
   package struct Fault: Codable, Sendable {
     package var id: String
     package var title: String
     package var cause: String
     package var fix: String
-    /// This command fixes the fault or shows more about it. The field is absent if there is no such
-    /// command.
+    /// A command that fixes the fault or shows more about it.
     package var command: String?
   }
 
   package struct TrialEntry: Codable, Sendable {
     package var node: String
-    /// The outcome of the test task on this node is `passed`, `failed` or `not-tested`.
+    /// One of `passed`, `failed` and `not-tested`.
     package var outcome: String
     package var reason: String
   }
 
   package var schema = 1
-  /// This is the same record that `status -o json` prints.
   package var status: StatusRecord
-  /// This is the known fault that matches the root cause. The field is absent if none matches.
+  /// The known fault that matches the root cause.
   package var fault: Fault?
-  /// These lines from the node's systemd journal are the evidence for the diagnosis.
+  /// The lines of the node's systemd journal that support the diagnosis.
   package var journal: [String]
-  /// These are the last lines of the VM's console output.
+  /// The last lines of the VM's console.
   package var console: [String]
-  /// These are the results of launching test tasks on the cluster. The field is absent unless
-  /// `--trial` was given.
+  /// The results of `--trial`.
   package var trial: [TrialEntry]?
   package var nextRemedies: [RemedyRecord]
 
@@ -64,17 +61,16 @@ package struct DiagnosisRecord: Codable, Sendable {
   }
 }
 
-/// Describes known faults and glossary terms, for the JSON output of `explain`.
+/// The JSON output of `explain`.
 package struct KnownFaultsRecord: Encodable, Sendable {
   package struct Fault: Encodable, Sendable {
     package var id: String
     package var title: String
-    /// Any one of these symptoms identifies the fault.
+    /// The symptoms, any one of which identifies the fault.
     package var signs: [String]
     package var cause: String
     package var fix: String
-    /// This command fixes the fault or shows more about it. The field is absent if there is no such
-    /// command.
+    /// A command that fixes the fault or shows more about it.
     package var command: String?
     package var source: String
     package var nextRemedies: [RemedyRecord]
@@ -87,7 +83,6 @@ package struct KnownFaultsRecord: Encodable, Sendable {
 
   package var schema = 1
   package var faults: [Fault]
-  /// These are the glossary terms that match the argument of `explain`.
   package var terms: [Glossary.Term]
 
   package init(_ faults: [KnownFault], terms: [Glossary.Term] = []) {

@@ -2,20 +2,20 @@ package import DCOSForgeCore
 import ForgeHealth
 import ForgeModel
 
-/// Describes the results of `doctor`, for JSON output.
+/// The JSON output of `doctor`.
 package struct DoctorRecord: Codable, Sendable {
   package struct Check: Codable, Sendable {
     package var check: String
-    /// This names the subject of the check, such as a hypervisor.
+    /// The subject of the check, such as a hypervisor.
     package var on: String
-    /// The value is `ok`, `warn`, `fail` or `unknown`.
+    /// One of `ok`, `warn`, `fail` and `unknown`.
     package var state: String
     package var evidence: String
-    /// This advice says how to fix what the check found, and is empty if nothing is wrong.
+    /// The advice, which is empty if nothing is wrong.
     package var fix: String
-    /// These shell commands fix the problem that the check found.
+    /// The shell commands that fix the problem.
     package var commands: [String]
-    /// This ID can be passed to `dcosforge explain`. The field is absent if no known fault matches.
+    /// An ID for `explain`.
     package var knownFault: String?
 
     enum CodingKeys: String, CodingKey {
@@ -26,7 +26,7 @@ package struct DoctorRecord: Codable, Sendable {
 
   package var schema = 1
   package var cluster: String
-  /// This is true if none of `doctor`'s checks failed.
+  /// Whether no check failed.
   package var ready: Bool
   package var checks: [Check]
 

@@ -1,17 +1,15 @@
-/// Lists the cluster's web UIs, for JSON output.
+/// The cluster's web UIs, for JSON output.
 package struct EndpointRecord: Encodable, Sendable {
   package struct Page: Encodable, Sendable {
-    /// This names the web UI: `dashboard`, `exhibitor`, `marathon` or `mesos`.
+    /// One of `dashboard`, `exhibitor`, `marathon` and `mesos`.
     package var service: String
-    /// This is the name of the master that serves the web UI.
     package var node: String
     package var url: String
-    /// This is true if the web UI responded. The field is absent if it was not probed.
+    /// Whether the web UI responded, or nil if it was not probed.
     package var answers: Bool?
-    /// This is the HTTP status code. The field is absent if there was no response.
+    /// The HTTP status code.
     package var http: Int?
-    /// This describes what happened when the web page was requested. The field is absent if the
-    /// page was not probed.
+    /// A description of the probe's result.
     package var seen: String?
   }
 

@@ -2,36 +2,31 @@ package import DCOSForgeCore
 import ForgeHealth
 package import ForgeModel
 
-/// Describes the results of running a command on several nodes with `exec`, for JSON output.
+/// The JSON output of `exec`.
 package struct ExecRecord: Encodable, Sendable {
   package struct Node: Encodable, Sendable {
     package var node: String
-    /// The value is `exited` or `signalled` if the command finished. Otherwise it gives the reason,
-    /// such as `unreachable`, `timeout` or `interrupted`.
+    /// Either `exited` or `signalled`, or why the command did not finish, such as `timeout`.
     package var outcome: String
-    /// This is the command's exit status. The field is absent unless the command exited.
+    /// The command's exit status.
     package var status: Int32?
-    /// This names the signal that terminated the command. The field is absent if no signal did.
     package var signal: String?
     package var output: String?
     package var errorOutput: String?
-    /// This counts the bytes of standard output and standard error that were dropped after the
-    /// first MiB. The field is absent if none were dropped.
+    /// The number of bytes of both outputs that were dropped after the first MiB.
     package var omittedBytes: Int?
-    /// This is the error message if the command produced no result.
+    /// The error message, if the command produced no result.
     package var fault: String?
-    /// This is the ID of the known fault that matches the node's error, which `dcosforge explain`
-    /// accepts. The field is absent if no known fault matches.
+    /// An ID for `explain`.
     package var knownFault: String?
   }
 
   package var schema = 1
   package var command: String
-  /// There is one result per node, in the order of the cluster file.
+  /// The results, in the order of the cluster file.
   package var nodes: [Node]
 
-  /// Pairs each node with its result of running `command`. `results` must be in the same order as
-  /// `nodes`.
+  /// Creates a record from `results` that are in the order of `nodes`.
   package init(
     _ command: String, _ nodes: [NodeSpec], _ results: [Result<CommandResult, ForgeError>]
   ) {
@@ -60,27 +55,24 @@ package struct ExecRecord: Encodable, Sendable {
   }
 }
 
-/// Describes the results of `cp`, for JSON output.
+/// The JSON output of `cp`.
 package struct CopyRecord: Encodable, Sendable {
   package struct File: Encodable, Sendable {
     package var node: String
-    /// This is the destination path. The field is absent if the copy failed.
+    /// The destination path.
     package var path: String?
-    /// This is the number of bytes that were copied. The field is absent if the copy failed.
     package var bytes: Int64?
-    /// This is the error message if the copy failed.
+    /// The error message, if the copy failed.
     package var fault: String?
-    /// This is the ID of the known fault that matches the copy's error, which `dcosforge explain`
-    /// accepts. The field is absent if no known fault matches.
+    /// An ID for `explain`.
     package var knownFault: String?
   }
 
   package var schema = 1
-  /// There is one copy result per node, in the order in which the nodes were given.
+  /// One result per node, in the order given.
   package var files: [File]
 
-  /// Pairs each node with its result of the file copy. `results` must be in the same order as
-  /// `nodes`.
+  /// Creates a record from `results` that are in the order of `nodes`.
   package init(_ nodes: [NodeSpec], _ results: [Result<Copy.Copied, ForgeError>]) {
     files = zip(nodes, results).map { node, result in
       switch result {

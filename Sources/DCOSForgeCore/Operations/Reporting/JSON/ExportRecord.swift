@@ -2,22 +2,19 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Describes the result of `export`, for JSON output.
+/// The JSON output of `export`.
 package struct ExportRecord: Encodable, Sendable {
   package struct File: Encodable, Sendable {
-    /// This is the kind of the exported workload: `app`, `pod`, `group` or `job`.
+    /// One of `app`, `pod`, `group` and `job`.
     package var kind: String
     package var id: String
-    /// The path is relative to the export directory.
+    /// The path relative to the export directory.
     package var path: String
-    /// This is the package's name and version. The field is absent unless Cosmos, the DC/OS package
-    /// manager, installed the workload.
+    /// The package's name and version, if Cosmos installed the workload.
     package var packageName: String?
-    /// The workload refers to these servers of DC/OS's former vendor, which are known to have been
-    /// shut down.
+    /// The servers of DC/OS's former vendor that the workload refers to and that are shut down.
     package var goneHosts: [String]
-    /// The workload refers to these servers of DC/OS's former vendor, which have probably been shut
-    /// down.
+    /// The vendor's servers that the workload refers to and that are probably shut down.
     package var probablyGoneHosts: [String]
   }
 
@@ -25,7 +22,7 @@ package struct ExportRecord: Encodable, Sendable {
   package var cluster: String
   package var directory: String
   package var files: [File]
-  /// Maps each kind of workload that could not be exported to the reason.
+  /// The reason for each kind of workload that could not be exported.
   package var missing: [String: String] = [:]
 
   package init(_ spec: ClusterSpec, _ workloads: Workloads, directory: String) {

@@ -4,29 +4,25 @@ package import ForgeModel
 package import ForgeSupport
 import SystemPackage
 
-/// Describes one error or warning of `validate`, for machine-readable output.
+/// An error or warning of `validate`, for machine-readable output.
 package struct FindingRecord: Encodable, Sendable {
-  /// This is the stable name of the rule that produced the finding.
+  /// The stable name of the rule.
   package var id: String
   package var severity: Finding.Severity
-  /// This names the DC/OS parameter concerned. It is empty if the finding is not about a parameter.
+  /// The DC/OS parameter concerned, or empty.
   package var parameter: String
-  /// This is the path of the file that has the error or warning, and is empty if it is not about a
-  /// file.
+  /// The path of the file concerned, or empty.
   package var file: String
-  /// Lines are numbered from 1. The value is 0 if the finding has no position.
+  /// The line, counted from 1, or 0 if there is no position.
   package var line: Int
-  /// Columns are counted in characters from 1. The value is 0 if the finding has no position.
+  /// The column, counted in characters from 1, or 0 if there is no position.
   package var column: Int
   package var message: String
-  /// This advice says how to fix the error or warning, and is empty if the message already says
-  /// what to do.
+  /// The advice, which is empty if the message already says what to do.
   package var fix: String
-  /// This tells whether DC/OS's installer also reports the finding, or only dcosforge does.
+  /// Whether DC/OS's installer also reports the finding, or only dcosforge does.
   package var source: GenconfFinding.Source
 
-  /// Creates a record for a finding in the DC/OS configuration file `file`. A finding about a
-  /// missing setting has no line number.
   package init(_ finding: GenconfFinding, in file: String) {
     self.init(
       finding.id, finding.severity, finding.position, finding.message, fix: finding.fix,
@@ -34,7 +30,6 @@ package struct FindingRecord: Encodable, Sendable {
     if finding.position == nil { self.file = file }
   }
 
-  /// Creates a record for a finding in the cluster file.
   package init(_ finding: Finding) {
     self.init(
       finding.id, finding.severity, finding.position, finding.message,
@@ -57,11 +52,10 @@ package struct FindingRecord: Encodable, Sendable {
   }
 }
 
-/// Formats all findings of `validate` as JSON, SARIF or GitHub Actions annotations.
+/// The findings of `validate` as JSON, SARIF or GitHub Actions annotations.
 package struct FindingReport: Encodable, Sendable {
   package let schema = 1
-  /// This is the verdict of DC/OS's own validation rules, without dcosforge's additional checks. It
-  /// is nil if the DC/OS configuration could not be evaluated.
+  /// The verdict of DC/OS's own rules alone, or nil if the configuration could not be evaluated.
   package var verdict: GenconfEvaluation.Verdict?
   package var findings: [FindingRecord]
 
@@ -72,8 +66,7 @@ package struct FindingReport: Encodable, Sendable {
 
   private enum Name: CodingKey { case schema, verdict, findings }
 
-  /// Encodes the findings. If the DC/OS configuration was not evaluated, `verdict` is written as
-  /// null rather than omitted.
+  /// Encodes the report, with a nil `verdict` as null rather than omitted.
   package func encode(to encoder: any Encoder) throws {
     var container = encoder.container(keyedBy: Name.self)
     try container.encode(schema, forKey: .schema)
@@ -81,8 +74,8 @@ package struct FindingReport: Encodable, Sendable {
     try container.encode(findings, forKey: .findings)
   }
 
-  /// Returns the report with the paths under `directory` made relative to it, because code hosting
-  /// services identify files by their path in the repository.
+  /// Returns the report with paths relative to `directory`, because code hosting services identify
+  /// files by their path in the repository.
   package func relative(to directory: String) -> FindingReport {
     var report = self
     for index in findings.indices {
@@ -93,8 +86,7 @@ package struct FindingReport: Encodable, Sendable {
     return report
   }
 
-  /// Returns one GitHub Actions annotation per finding. The format is described in "Workflow
-  /// commands for GitHub Actions" on docs.github.com.
+  /// The annotations, as described in "Workflow commands for GitHub Actions" on docs.github.com.
   package var gitHubLines: [String] {
     findings.map { finding in
       let file = finding.file.isEmpty ? "" : "file=\(Self.property(finding.file)),"
@@ -114,7 +106,7 @@ package struct FindingReport: Encodable, Sendable {
     data(text).replacing(":", with: "%3A").replacing(",", with: "%2C")
   }
 
-  /// Returns the findings as a SARIF 2.1.0 (OASIS) log, which code hosting services can import.
+  /// The findings as a SARIF 2.1.0 (OASIS) log.
   package var sarif: JSONValue {
     .object([
       "$schema": .string("https://json.schemastore.org/sarif-2.1.0.json"),
@@ -134,8 +126,7 @@ package struct FindingReport: Encodable, Sendable {
     ])
   }
 
-  /// Returns a path as a URI reference (RFC 3986). Everything except unreserved characters and
-  /// slashes is percent-encoded.
+  /// Returns a path as a URI reference (RFC 3986).
   private static func uri(of path: String) -> String {
     let text = path.utf8.map { byte in
       let character = Character(Unicode.Scalar(byte))

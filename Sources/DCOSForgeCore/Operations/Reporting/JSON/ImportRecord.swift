@@ -1,15 +1,14 @@
 package import DCOSForgeCore
 package import ForgeModel
 
-/// Describes what `import` found and which files it wrote, for JSON output.
+/// The JSON output of `import`.
 package struct ImportRecord: Encodable, Sendable {
   struct Node: Encodable, Sendable {
     var name: String
     var role: String
     var address: String
     var attributes: [String]
-    /// This is the reason why the node could not be inspected. The field is absent if the node was
-    /// reachable.
+    /// The reason why the node could not be inspected.
     var unreachable: String?
   }
 
@@ -20,7 +19,7 @@ package struct ImportRecord: Encodable, Sendable {
   var nodes: [Node]
   var files: [String]
   var warnings: [String]
-  /// This lists the changes that the import made to existing files, if it updated any.
+  /// The changes to existing files, if the import updated any.
   var changes: [String]?
 
   package init(

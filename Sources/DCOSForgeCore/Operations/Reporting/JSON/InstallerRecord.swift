@@ -2,7 +2,7 @@ package import DCOSForgeCore
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Describes the installer file that `recover-installer` wrote, for JSON output.
+/// The JSON output of `recover-installer`.
 package struct InstallerRecord: Encodable, Sendable {
   var schema = 1
   var cluster: String
@@ -14,12 +14,10 @@ package struct InstallerRecord: Encodable, Sendable {
   var node: String
   var comparedWith: String?
   var packages: [String]
-  /// These package files differ between the node that supplied the installer's packages and a
-  /// second node that was used for comparison, or were modified on both. Each entry has the form
-  /// `PACKAGE/PATH`.
+  /// The files, as `PACKAGE/PATH`, that differ between `node` and `comparedWith` or were modified
+  /// on both.
   var changed: [String]
-  /// These package files were left out of the rebuilt installer, because the node that supplied the
-  /// packages had generated them for itself.
+  /// The package files that were left out, because the node had generated them for itself.
   var leftOut: [String]
 
   package init(cluster: String, _ outcome: RecoverInstaller.Outcome) {

@@ -2,28 +2,24 @@ import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
-/// Lists a cluster's kept disks (which no VM is attached to) and its unused prepared layers
-/// (backing images with preinstalled software), for JSON output.
+/// A cluster's kept disks and unused prepared layers, for JSON output.
 package struct KeptDisksRecord: Encodable, Sendable {
   package struct Disk: Codable, Sendable {
     package var name: String
     package var pool: String
-    /// This names the hypervisor that stores the disk. The field is absent if the cluster has only
-    /// one hypervisor.
+    /// The disk's hypervisor, or nil if the cluster has only one.
     package var hypervisor: String?
     package var node: String
     package var generation: Int
-    /// This is the disk's former purpose: `system disk`, or `data disk` followed by the mount point
-    /// if that is known.
+    /// The former purpose: `system disk`, or `data disk` followed by the mount point if it is
+    /// known.
     package var origin: String
-    /// `size` is the disk's virtual size, and `used` is the space that the disk occupies on the
-    /// hypervisor. Both are in bytes.
+    /// The virtual size, in bytes like the space that is `used`.
     package var size: Int64
     package var used: Int64
-    /// This is the time of the last write, in ISO 8601 format in UTC. The field is absent if
-    /// libvirt does not report the time.
+    /// The time of the last write, in ISO 8601 format in UTC, if libvirt reports it.
     package var modified: String?
-    /// If a migration left this disk behind, this names the hypervisor to which the VM moved.
+    /// The hypervisor to which the VM moved, if a migration left this disk behind.
     package var supersededOn: String?
 
     init(_ disk: KeptDisk) {
@@ -45,13 +41,11 @@ package struct KeptDisksRecord: Encodable, Sendable {
     }
   }
 
-  /// Describes a prepared layer (an image with preinstalled software) that no disk in its pool uses
-  /// as a backing file.
+  /// A prepared layer that backs no disk in its pool.
   package struct Layer: Codable, Sendable {
     package var name: String
     package var pool: String
-    /// This names the hypervisor that stores the image. The field is absent if the cluster has only
-    /// one hypervisor.
+    /// The layer's hypervisor, or nil if the cluster has only one.
     package var hypervisor: String?
     package var used: Int64
 

@@ -2,32 +2,31 @@ package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgeSupport
 
-/// Lists the masters and agents that the cluster reports, for JSON output.
+/// The masters and agents that the cluster reports, for JSON output.
 package struct NodeListingRecord: Encodable, Sendable {
   package struct Member: Encodable, Sendable {
-    /// This is the host name that Mesos or Mesos-DNS reports.
+    /// The host name that Mesos or Mesos-DNS reports.
     package var hostname: String
     package var ip: String
-    /// This is the node's Mesos ID. The field is absent if Mesos reports none.
+    /// The node's Mesos ID.
     package var id: String?
-    /// The value is `agent`, `agent (public)`, `master` or `master (leader)`.
+    /// One of `agent`, `agent (public)`, `master` and `master (leader)`.
     package var type: String
-    /// This is true if Mesos considers the agent active. The field is absent for masters.
+    /// Whether Mesos considers the agent active, or nil for a master.
     package var active: Bool?
     package var region: String?
     package var zone: String?
-    /// This names the node in the cluster file that has this address. The field is absent if there
-    /// is no such node.
+    /// The node in the cluster file that has this address.
     package var node: String?
   }
 
   package var schema = 1
   package var cluster: String
-  /// This is the address of the leading Mesos master.
+  /// The address of the leading Mesos master.
   package var leader: String
-  /// The agents are listed before the masters.
+  /// The agents, followed by the masters.
   package var nodes: [Member]
-  /// These agents are in the cluster file, but Mesos does not list them as active.
+  /// The agents in the cluster file that Mesos does not list as active.
   package var missing: [String]
 
   package init(_ spec: ClusterSpec, _ listing: NodesReport) {
@@ -44,31 +43,29 @@ package struct NodeListingRecord: Encodable, Sendable {
   }
 }
 
-/// Lists the cluster's services (Mesos frameworks), for JSON output.
+/// The cluster's services (Mesos frameworks), for JSON output.
 package struct ServiceListingRecord: Encodable, Sendable {
   package struct Service: Encodable, Sendable {
     package var name: String
-    /// This is the host on which the service's scheduler runs.
+    /// The host of the service's scheduler.
     package var host: String
-    /// This is true if the service receives Mesos resource offers.
+    /// Whether the service receives resource offers.
     package var active: Bool
-    /// This counts the service's tasks that have not terminated. This field and the resource fields
-    /// are absent if Mesos does not report them.
+    /// The number of tasks that have not terminated, if Mesos reports it.
     package var tasks: Int?
-    /// This is the number of CPUs that the service's tasks use.
     package var cpus: Double?
-    /// This is the memory that the service's tasks use, in MiB.
+    /// The memory that the tasks use, in MiB.
     package var mem: Double?
-    /// This is the disk space that the service's tasks use, in MiB.
+    /// The disk space that the tasks use, in MiB.
     package var disk: Double?
     package var id: String
   }
 
   package var schema = 1
   package var cluster: String
-  /// This is the address of the leading Mesos master.
+  /// The address of the leading Mesos master.
   package var leader: String
-  /// The services are sorted by name.
+  /// The services, sorted by name.
   package var services: [Service]
 
   package init(_ spec: ClusterSpec, _ listing: ServicesReport) {
@@ -82,11 +79,11 @@ package struct ServiceListingRecord: Encodable, Sendable {
   }
 }
 
-/// Wraps the information that Marathon reports about itself, for JSON output.
+/// Marathon's information about itself, for JSON output.
 package struct MarathonRecord: Encodable, Sendable {
   package var schema = 1
   package var cluster: String
-  /// This is the response as Marathon returned it.
+  /// Marathon's response, unchanged.
   package var marathon: JSONValue
 
   package init(_ spec: ClusterSpec, _ info: MarathonReport) {

@@ -2,20 +2,20 @@ import ForgeModel
 package import ForgeNodeProtocol
 internal import FoundationEssentials
 
-/// Represents a log entry as a flat JSON object, which is one line of `logs --output json`.
+/// One line of `logs --output json`.
 package struct LogRecord: Codable, Hashable, Sendable {
   package var schema = 1
   package var node: String
-  /// The time is in ISO 8601 format, in UTC, with microseconds.
+  /// The time in ISO 8601 format, in UTC, with microseconds.
   package var time: String
-  /// The timestamp is measured from the Unix epoch.
+  /// The time since the Unix epoch.
   package var timestampMicroseconds: Int64
-  /// This is the name of the systemd unit, including its suffix, or the name of the container.
+  /// The systemd unit, including its suffix, or the container.
   package var unit: String
   package var pid: Int?
-  /// This is the syslog priority, from 0 to 7.
+  /// The syslog priority, from 0 to 7.
   package var priority: Int?
-  /// This is the syslog identifier, which is the name that the program logs under.
+  /// The syslog identifier.
   package var identifier: String?
   package var message: String
 
@@ -36,7 +36,6 @@ package struct LogRecord: Codable, Hashable, Sendable {
     message = entry.message
   }
 
-  /// Returns the record as a single line of JSON.
   package var json: String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -44,7 +43,7 @@ package struct LogRecord: Codable, Hashable, Sendable {
     return data.map { String(decoding: $0, as: UTF8.self) } ?? "{}"
   }
 
-  /// Formats microseconds since the Unix epoch as an ISO 8601 time with six fractional digits.
+  /// Formats microseconds since the Unix epoch as ISO 8601, with six fractional digits.
   static func iso(_ microseconds: Int64) -> String {
     let (seconds, micro) = microseconds.quotientAndRemainder(dividingBy: 1_000_000)
     let rest = String(micro)

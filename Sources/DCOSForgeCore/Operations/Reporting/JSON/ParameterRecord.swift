@@ -1,17 +1,15 @@
-/// Describes a DC/OS configuration parameter, for JSON output.
+/// A DC/OS configuration parameter, for JSON output.
 package struct ParameterRecord: Encodable, Sendable {
   package var schema = 1
   package var parameter: String
   package var meaning: String
   package var type: String
-  /// This is the constraint that a value must satisfy. The field is absent if any value of the
-  /// parameter's type is valid.
+  /// The constraint on a value, or nil if any value of the type is valid.
   package var rule: String?
-  /// This lists the parameter's default value, separately for each DC/OS release series if the
-  /// default differs between them.
+  /// The default value, for each DC/OS release series if they differ.
   package var values: [String]
   package var releases: String
-  /// This describes how a change to the parameter affects running nodes.
+  /// How a change to the parameter affects running nodes.
   package var change: String
   package var advice: String?
 }

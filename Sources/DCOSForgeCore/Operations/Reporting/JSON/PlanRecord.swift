@@ -4,25 +4,24 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Describes a plan, for JSON output.
+/// A plan, for JSON output.
 package struct PlanRecord: Codable, Sendable {
   package struct Step: Codable, Sendable {
-    /// This is the kind of step, such as `install-master`.
+    /// The kind of step, such as `install-master`.
     package var step: String
-    /// This is the name of the step's node, and is absent for a cluster-wide step.
+    /// The node, or nil for a cluster-wide step.
     package var node: String?
-    /// This is the name of the step's hypervisor, and is present only if the step applies to one of
-    /// several hypervisors.
+    /// The hypervisor, if the step applies to one of several.
     package var hypervisor: String?
     package var stage: String
     package var reason: String
-    /// This is true if the step is known to change something.
+    /// Whether the step is known to change something.
     package var changes: Bool
-    /// These steps must succeed before this step starts.
+    /// The steps that must succeed first.
     package var requires: [String]
-    /// These steps must finish, successfully or not, before this step starts.
+    /// The steps that must finish first, successfully or not.
     package var after: [String]
-    /// This is the step's timeout.
+    /// The step's timeout.
     package var limitMilliseconds: Int64
 
     enum CodingKeys: String, CodingKey {
@@ -32,26 +31,23 @@ package struct PlanRecord: Codable, Sendable {
   }
 
   package struct Loss: Codable, Sendable {
-    /// This says what the plan does to the affected object: `erase`, `detach`, `mark-gone`,
-    /// `power-off` or `interrupt`.
+    /// One of `erase`, `detach`, `mark-gone`, `power-off` and `interrupt`.
     package var kind: String
-    /// This is the kind of object that the plan destroys or interrupts, followed by its name if it
-    /// has one, such as `vm` or `disk NAME`.
+    /// The kind of object, followed by its name if it has one, such as `vm` or `disk NAME`.
     package var object: String
     package var node: String?
     package var detail: String
-    /// For a persistent volume, `app` is its Marathon app and `size` is its size in bytes. Each is
-    /// absent if unknown.
+    /// The Marathon app of a persistent volume, whose `size` is in bytes.
     package var app: String?
     package var size: Int64?
 
     enum CodingKeys: String, CodingKey { case kind, object, node, detail, app, size = "size_bytes" }
   }
 
-  /// Gives the estimated duration of the run, in milliseconds.
+  /// The estimated duration of the run, in milliseconds.
   package struct Estimate: Codable, Sendable {
     package var likely: Int64
-    /// Eight out of ten runs are expected to take between `least` and `most`.
+    /// The lower end of the range that is expected to hold eight out of ten runs.
     package var least: Int64
     package var most: Int64
 
@@ -68,20 +64,18 @@ package struct PlanRecord: Codable, Sendable {
 
   package var schema = 1
   package var cluster: String
-  /// This is true if the plan is known to change something.
+  /// Whether the plan is known to change something.
   package var changes: Bool
-  /// These nodes did not respond, so it is unknown which steps they need.
+  /// The nodes that did not respond, whose steps are therefore unknown.
   package var unseen: [String]
   package var steps: [Step]
   package var losses: [Loss]
-  /// This lists the cluster's disks that are not attached to any VM.
   package var kept: [KeptDisksRecord.Disk]
-  /// Any of these errors prevents the plan from running.
+  /// The errors that prevent the plan from running.
   package var refusals: [EventRecord.Failure]
   package var warnings: [String]
-  /// Maps each node to its hypervisor. The field is absent if the cluster has only one hypervisor.
+  /// Each node's hypervisor, or nil if the cluster has only one.
   package var placement: [String: String]?
-  /// This is the run's estimated duration, and is absent if it cannot be estimated.
   package var estimate: Estimate?
 
   package init(_ spec: ClusterSpec, _ plan: Plan) {

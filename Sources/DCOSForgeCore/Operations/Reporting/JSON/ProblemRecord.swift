@@ -2,19 +2,18 @@ package import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
-/// Lists the problems that `repair --report` found, for JSON output.
+/// The JSON output of `repair --report`.
 package struct ProblemsRecord: Codable, Sendable {
   package struct Problem: Codable, Sendable {
-    /// This is the kind of problem, such as `machine-stopped`.
+    /// The kind of problem, such as `machine-stopped`.
     package var problem: String
-    /// This names the node that has the problem. The field is absent for a problem that affects the
-    /// whole cluster.
+    /// The node, or nil for a problem of the whole cluster.
     package var node: String?
-    /// This describes the problem's observed symptom.
+    /// The observed symptom.
     package var seen: String
-    /// This names the action that repairs the problem, such as `start`.
+    /// The action that repairs the problem, such as `start`.
     package var resolution: String
-    /// This tells the operator what to do if dcosforge cannot repair the problem automatically.
+    /// What to do if the problem cannot be repaired automatically.
     package var advice: String
     package var nextRemedies: [RemedyRecord]
 

@@ -7,16 +7,16 @@ import ForgeSimulation
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Describes one simulation run of `rehearse`, for JSON output.
+/// The JSON output of one simulation run of `rehearse`.
 package struct RehearsalRecord: Codable, Sendable {
   package struct Step: Codable, Sendable {
-    /// This is the kind of step, such as `install-master`.
+    /// The kind of step, such as `install-master`.
     package var step: String
-    /// This is the name of the step's node. The field is absent for a cluster-wide step.
+    /// The node, or nil for a cluster-wide step.
     package var node: String?
-    /// This is how the step ended: `changed`, `unchanged`, `failed`, `skipped` or `stopped`.
+    /// One of `changed`, `unchanged`, `failed`, `skipped` and `stopped`.
     package var outcome: String
-    /// The start and end times are measured from the start of the run.
+    /// The start, measured like the end from the start of the run.
     package var startedMilliseconds: Int64
     package var endedMilliseconds: Int64
     package var error: EventRecord.Failure?
@@ -28,22 +28,20 @@ package struct RehearsalRecord: Codable, Sendable {
     }
   }
 
-  /// Describes one invocation of dcosforge within the simulation.
+  /// One invocation of dcosforge within the simulation.
   package struct Run: Codable, Sendable {
     package var command: String
-    /// This says how the simulated dcosforge run ended: `ended`, `failed` or `killed`.
+    /// One of `ended`, `failed` and `killed`.
     package var end: String
-    /// This is the exit code of the simulated dcosforge run. The field is absent if the run was
-    /// killed.
+    /// The exit code, or nil if the run was killed.
     package var exit: Int32?
     package var error: EventRecord.Failure?
-    /// The duration is measured in simulated time.
+    /// The duration in simulated time.
     package var elapsedMilliseconds: Int64
-    /// This is the number of changes that this dcosforge run made to the simulated cluster.
     package var changes: Int
-    /// This is the number of entries that the run wrote to dcosforge's journal of runs.
+    /// The number of entries that the run wrote to the journal.
     package var records: Int
-    /// These are the steps of an `up`, in the order in which they finished.
+    /// The steps of an `up`, in the order in which they finished.
     package var steps: [Step]
     package var criticalPath: [String]
 
@@ -57,23 +55,22 @@ package struct RehearsalRecord: Codable, Sendable {
   package var schema = 1
   package var cluster: String
   package var seed: UInt64
-  /// This is the initial state of the simulated cluster: `nothing` or `healthy`.
+  /// The cluster's initial state: `nothing` or `healthy`.
   package var beginning: String
-  /// Each entry describes one fault that was injected into the simulated cluster.
+  /// The injected faults.
   package var faults: [String]
-  /// This describes how the simulation interrupts its first dcosforge run. The field is absent if
-  /// that run is not interrupted.
+  /// How the simulation interrupts its first run.
   package var interruption: String?
   package var runs: [Run]
-  /// This is the simulated time that passed until the cluster was healthy.
+  /// The simulated time until the cluster was healthy.
   package var healthyAfterMilliseconds: Int64?
-  /// This describes the violated invariant. The field is absent if every invariant held.
+  /// The violated invariant.
   package var broken: String?
-  /// This is the number of invariant checks that were performed.
+  /// The number of invariant checks.
   package var checks: Int
-  /// This is a hexadecimal digest of every event in the simulation.
+  /// A hexadecimal digest of every event in the simulation.
   package var digest: String
-  /// This command line reproduces the simulation run.
+  /// The command line that reproduces the simulation run.
   package var `repeat`: String
 
   enum CodingKeys: String, CodingKey {
@@ -125,33 +122,31 @@ extension RehearsalRecord.Run {
   }
 }
 
-/// Summarizes the simulation runs of `rehearse` over many seeds, for JSON output.
+/// The JSON output of `rehearse` over many seeds.
 package struct SeedSummaryRecord: Codable, Sendable {
-  /// Describes a simulation run that violated an invariant.
+  /// A simulation run that violated an invariant.
   package struct Broken: Codable, Sendable {
     package var seed: UInt64
     package var invariant: String
-    /// This describes the violated invariant. It duplicates `invariant` for programs that still
-    /// read the older field name (commit 96dbb5d).
+    /// A copy of `invariant`, for programs that read the older field name (commit 96dbb5d).
     package var law: String
-    /// This command line reproduces the simulation run.
+    /// The command line that reproduces the simulation run.
     package var `repeat`: String
   }
 
   package var schema = 1
   package var cluster: String
   package var simulationRuns: Int
-  /// This is the number of simulation runs. It duplicates `simulationRuns` for programs that still
-  /// read the older field name (commit 96dbb5d).
+  /// A copy of `simulationRuns`, for programs that read the older field name (commit 96dbb5d).
   package var lives: Int
-  /// This is the number of simulation runs in which every invariant held.
+  /// The number of simulation runs in which every invariant held.
   package var well: Int
-  /// This is the total number of dcosforge invocations in all simulation runs.
+  /// The number of dcosforge invocations in all simulation runs.
   package var runs: Int
-  /// This is the total number of invariant checks that were performed.
+  /// The number of invariant checks.
   package var checks: Int
-  /// Gives the simulated time until the cluster was healthy. The outer key is the initial state
-  /// (`nothing` or `healthy`), and the inner key is the statistic (`p50`, `p95` or `max`).
+  /// The simulated time until the cluster was healthy, by initial state (`nothing` or `healthy`)
+  /// and then by statistic (`p50`, `p95` or `max`).
   package var healthyAfterMilliseconds: [String: [String: Int64]]
   package var broken: [Broken]
 

@@ -5,24 +5,23 @@ import ForgePlanning
 package import ForgeState
 import ForgeSupport
 
-/// Lists all runs that dcosforge has recorded in its journal, for JSON output.
+/// The runs in the journal, for JSON output.
 package struct HistoryRecord: Codable, Sendable {
   package struct Run: Codable, Sendable {
-    /// This is the run's position among all recorded runs, counted from 1.
+    /// The run's number, counted from 1.
     package var run: Int
     package var command: String
     package var cluster: String
-    /// The start time is in ISO 8601 format, in UTC.
+    /// The start time, in ISO 8601 format in UTC.
     package var began: String
-    /// This says how the run ended: `ended` if it exited by itself, `killed`, or `running` if it
-    /// has not ended yet.
+    /// One of `ended` (the run exited by itself), `killed` and `running`.
     package var end: String
-    /// This is the exit code. The field is absent if the run was killed or is still running.
+    /// The exit code, if the run has `ended`.
     package var exit: Int32?
     package var elapsedMilliseconds: Int64
-    /// This is the number of steps in the run's plan.
+    /// The number of planned steps.
     package var steps: Int
-    /// This is the number of steps that changed something.
+    /// The number of steps that changed something.
     package var changes: Int
 
     enum CodingKeys: String, CodingKey {
@@ -50,8 +49,7 @@ package struct HistoryRecord: Codable, Sendable {
 
   package var schema = 1
   package var runs: [Run]
-  /// Each entry describes an unreadable part of the journal file in which dcosforge records its
-  /// runs.
+  /// The descriptions of the journal's unreadable parts.
   package var gaps: [String]
 
   package init(_ history: RunHistory) {
@@ -60,28 +58,25 @@ package struct HistoryRecord: Codable, Sendable {
   }
 }
 
-/// Describes the timeline of a run, for JSON output.
+/// The timeline of a run, for JSON output.
 package struct TimelineRecord: Codable, Sendable {
-  /// Describes a step that took time or failed. Other steps are omitted from the timeline.
+  /// A step that took time or failed. Other steps are omitted.
   package struct Step: Codable, Sendable {
     package var step: String
-    /// This names the node that the step applies to, and is absent for a cluster-wide step.
+    /// The node, or nil for a cluster-wide step.
     package var node: String?
-    /// This names the hypervisor that the step applies to, and is present only if the step applies
-    /// to one of several hypervisors.
+    /// The hypervisor, if the step applies to one of several.
     package var hypervisor: String?
-    /// This is the step's result: `changed`, `unchanged`, `failed` or `stopped`.
+    /// One of `changed`, `unchanged`, `failed` and `stopped`.
     package var outcome: String
-    /// The start and end times are measured from the start of the run.
+    /// The start, measured like the end from the start of the run.
     package var startedMilliseconds: Int64
     package var endedMilliseconds: Int64
-    /// This is how much later the step could have finished without delaying the end of the run.
+    /// How much later the step could have finished without delaying the run.
     package var slackMilliseconds: Int64
-    /// This is true if the step is on the run's critical path, which is the chain of steps that
-    /// determined the run's duration.
+    /// Whether the step is on the critical path.
     package var critical: Bool
-    /// This is how much longer the step took than in the run chosen for comparison. The field is
-    /// absent if there is no such run, or if that run did not have this step.
+    /// How much longer the step took than in the compared run, if that run had it.
     package var differenceMilliseconds: Int64?
 
     enum CodingKeys: String, CodingKey {
@@ -96,7 +91,7 @@ package struct TimelineRecord: Codable, Sendable {
   package var schema = 1
   package var run: HistoryRecord.Run
   package var comparedWith: HistoryRecord.Run?
-  /// The steps are in the order in which they started.
+  /// The steps, in the order in which they started.
   package var steps: [Step]
 
   enum CodingKeys: String, CodingKey {

@@ -3,16 +3,14 @@ package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Describes the health of a cluster, for the JSON output of `status`.
+/// The JSON output of `status`.
 package struct StatusRecord: Codable, Sendable {
   package struct Component: Codable, Sendable {
     package var name: String
-    /// This is the component's health: `ok`, `warn`, `fail` or `unknown`, or `ignored` if the
-    /// cluster file ignores the component.
+    /// One of `ok`, `warn`, `fail`, `unknown` and `ignored` (by the cluster file).
     package var state: String
     package var evidence: String
-    /// This names the failure elsewhere that keeps this component from working, or is absent if
-    /// there is none.
+    /// The failure elsewhere that keeps this component from working.
     package var waitsOn: String?
   }
 
@@ -20,65 +18,53 @@ package struct StatusRecord: Codable, Sendable {
     package var name: String
     package var role: String
     package var address: String
-    /// This is the state of the node's VM: `running`, `paused`, `shutoff`, `crashed`, `absent`,
-    /// `foreign` or `unknown`.
+    /// One of `running`, `paused`, `shutoff`, `crashed`, `absent`, `foreign` and `unknown`.
     package var machine: String
-    /// This is the role of the node's ZooKeeper server: `leader`, `follower` or `standalone`. The
-    /// field is absent on agents, and on masters whose ZooKeeper is not serving.
+    /// One of `leader`, `follower` and `standalone`, if the node's ZooKeeper is serving.
     package var zookeeper: String?
-    /// This gives the node's DC/OS version and configuration ID. The field is absent if they are
-    /// unknown.
+    /// The node's DC/OS version and configuration ID.
     package var dcos: String?
-    /// This is how long the node took to respond to the health probe. The field is absent if the
-    /// node did not respond.
+    /// The time that the node took to respond, if it did.
     package var seconds: Double?
-    /// This is the worst state among the node's components.
+    /// The worst state among the node's components.
     package var health: String
     package var components: [Component]
   }
 
-  /// Identifies the component that is the most likely root cause.
+  /// The component that is the most likely root cause.
   package struct Cause: Codable, Sendable {
     package var node: String
     package var component: String
-    /// The systemd unit behind the failure, if there is one.
+    /// The systemd unit behind the failure.
     package var unit: String?
     package var evidence: String
   }
 
-  /// Reports whether every quorum would survive the loss of any one master.
+  /// Whether every quorum would survive the loss of any one master.
   package struct MasterFailure: Codable, Sendable {
     package var tolerated: Bool
-    /// This explains why the loss of a master would not be tolerated. The field is absent if it
-    /// would be.
     package var reason: String?
   }
 
   package var schema = 2
   package var cluster: String
-  /// This is when the status was read, in milliseconds since the Unix epoch.
+  /// The time of the reading, in milliseconds since the Unix epoch.
   package var time: Int64
-  /// This is the cluster's overall health: `healthy`, `degraded`, `down` or `unknown`.
+  /// One of `healthy`, `degraded`, `down` and `unknown`.
   package var verdict: String
-  /// This is the most likely root cause. The field is absent if nothing has failed.
   package var cause: Cause?
-  /// This describes the effect of losing one hypervisor. The field is present only if the cluster
-  /// has several hypervisors and all of them responded.
+  /// The effect of losing one hypervisor, if there are several and all responded.
   package var survival: String?
   package var masterFailure: MasterFailure?
-  /// This describes which network paths between nodes were probed. The field is absent if all paths
-  /// were probed.
+  /// The network paths between nodes that were probed, or nil if all were.
   package var sampling: String?
-  /// This lists the changes that were made on nodes outside dcosforge. The field is absent if there
-  /// are none.
+  /// The changes that were made on nodes outside dcosforge.
   package var drift: [Drift]?
-  /// These are the addresses of agents that are registered with Mesos but missing from the cluster
-  /// file. The field is absent if there are none.
+  /// The addresses of registered agents that the cluster file lacks.
   package var unlistedAgents: [String]?
-  /// These nodes have a wipe that started but did not finish. The field is absent if there are
-  /// none.
+  /// The nodes with an unfinished wipe.
   package var unfinishedWipes: [String]?
-  /// The masters come first, then the agents, then the bootstrap node.
+  /// The masters, then the agents, then the bootstrap node.
   package var nodes: [Node]
 
   package init(_ spec: ClusterSpec, _ health: ClusterHealth, at time: Int64) {

@@ -1,6 +1,5 @@
 package enum CopyProgress {
-  /// Returns a progress line such as `45 %, 123.4 of 273.0 MiB`, or `123.4 MiB` if the total size
-  /// is unknown.
+  /// Returns a line such as `45 %, 123.4 of 273.0 MiB`, or `123.4 MiB` if the total is unknown.
   package static func line(nodes: Int, done: Int64, total: Int64) -> String {
     let place = nodes > 1 ? " on \(nodes) nodes" : ""
     guard total > 0 else { return "\(mebibytes(done)) MiB\(place)" }

@@ -6,8 +6,7 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// Formats the output of `diagnose`: the results of the health checks in order, followed by the
-/// root cause, its evidence and the remedy.
+/// The text output of `diagnose`.
 package struct DiagnosisText: Sendable {
   private let spec: ClusterSpec
   private let diagnosis: Diagnosis
@@ -55,8 +54,6 @@ package struct DiagnosisText: Sendable {
     return lines + [""]
   }
 
-  /// Returns a table with one row per health check. A row shows how many of `nodes` passed, or what
-  /// was observed on the nodes that did not.
   private func checkTable(_ title: String, _ nodes: [NodeHealth]) -> [String] {
     var table = Table(header: [title.uppercased(), "", ""])
     for component in HealthComponent.allCases {
@@ -115,8 +112,7 @@ package struct DiagnosisText: Sendable {
     return lines + [""]
   }
 
-  /// Returns the command that fixes the root cause or, if there is none, a command that helps to
-  /// investigate it.
+  /// Returns a command that fixes the root cause, or else one that helps to investigate it.
   func next(_ cause: HealthCause) -> String {
     let hasLogs = LogSource.names.contains(cause.component.rawValue)
     let fallback = AdvisedCommand.dcosforge(
@@ -125,7 +121,7 @@ package struct DiagnosisText: Sendable {
   }
 }
 
-/// Formats the description of a known fault for `explain`.
+/// A known fault as `explain` describes it.
 package struct KnownFaultText: Sendable {
   private let fault: KnownFault
 

@@ -3,7 +3,7 @@ import ForgeHealth
 import ForgeModel
 import ForgeSupport
 
-/// Formats the results of `doctor` as a readable report or as a shell script.
+/// The results of `doctor` as a report or a shell script.
 package struct DoctorText: Sendable {
   private let cluster: String
   private let checks: [DoctorCheck]
@@ -13,8 +13,6 @@ package struct DoctorText: Sendable {
     self.checks = checks
   }
 
-  /// Returns the report, which groups the checks by subject, prints each fix below its check, and
-  /// ends with a count of the problems.
   package var lines: [String] {
     let width = checks.map(\.name.count).max() ?? 0
     var lines: [String] = []
@@ -52,8 +50,7 @@ package struct DoctorText: Sendable {
         : "\(blocking.of("blocking problem")) found") + rest
   }
 
-  /// Returns the shell commands that fix the problems found. A fix that needs the operator's
-  /// decision appears as a comment.
+  /// The commands that fix the problems. A fix that needs a decision appears as a comment.
   package var script: [String] {
     checks.filter { !$0.fix.isEmpty }.flatMap { check in
       let text = "\(check.name) on \(check.subject): \(check.evidence)"

@@ -4,13 +4,11 @@ import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// Formats the cluster's web UIs as a table. If the UIs were probed, the table also shows whether
-/// each one is reachable.
+/// A table of the cluster's web UIs.
 package struct EndpointText: Sendable {
   private let rows: [(endpoint: Endpoint, reading: HTTPResult?)]
 
-  /// `readings` must be in the same order as `endpoints`, or empty if the endpoints were not
-  /// probed.
+  /// Creates a table from `readings` in the order of `endpoints`, or none if nothing was probed.
   package init(_ endpoints: [Endpoint], _ readings: [HTTPResult]) {
     rows = endpoints.enumerated().map { index, endpoint in
       (endpoint, index < readings.count ? readings[index] : nil)

@@ -2,7 +2,7 @@ import ForgeDCOS
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// Formats the result of `export` for the terminal.
+/// The text output of `export`.
 package struct ExportText: Sendable {
   private let workloads: Workloads
   private let directory: String
@@ -12,7 +12,7 @@ package struct ExportText: Sendable {
     self.directory = directory
   }
 
-  /// `export` prints this note about secrets to standard error, whatever the output format.
+  /// The note that `export` prints to standard error, whatever the output format.
   package static let secretsNote =
     "note: the files may contain secrets, so they have mode 0600 and their directories 0700"
 

@@ -2,15 +2,12 @@ import ForgeEvents
 package import ForgeModel
 package import ForgeSupport
 
-/// Formats findings for a terminal. Each finding is shown as `file:line:column: error: message
-/// [id]`, followed by the source line, a caret and a hint.
+/// A formatter of findings as `file:line:column: error: message [id]`, with source line and hint.
 package struct FindingText: Sendable {
   private let style: TextStyle
 
   package init(usesColor: Bool) { style = TextStyle(isColoured: usesColor) }
 
-  /// Returns all findings, followed by a line that counts them. The text is empty if there are no
-  /// findings.
   package func render(_ findings: [Finding]) -> TerminalText {
     guard !findings.isEmpty else { return "" }
     let errors = findings.count { $0.severity == .error }
@@ -30,7 +27,7 @@ package struct FindingText: Sendable {
     return [head] + quote(finding, colour) + hint
   }
 
-  /// Returns the finding's source line, and a second line with a caret under the finding's column.
+  /// Returns the finding's source line, with a caret under its column.
   private func quote(_ finding: Finding, _ colour: String) -> [TerminalText] {
     guard let position = finding.position, let line = finding.sourceLine else { return [] }
     let number = String(position.line)

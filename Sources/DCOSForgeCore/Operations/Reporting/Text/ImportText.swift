@@ -4,7 +4,7 @@ import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-/// Formats the result of `import` as a table of nodes and a list of warnings.
+/// The text output of `import`.
 package struct ImportText: Sendable {
   private let spec: ClusterSpec
   private let cluster: ImportedCluster

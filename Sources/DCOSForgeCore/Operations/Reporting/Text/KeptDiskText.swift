@@ -3,8 +3,7 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Formats a cluster's kept disks (which no VM is attached to) and its unused prepared layers
-/// (backing images with preinstalled software) as tables.
+/// The tables of a cluster's kept disks and unused prepared layers.
 package struct KeptDiskText: Sendable {
   private let cluster: String
   private let disks: [KeptDisk]

@@ -2,7 +2,7 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// Formats the cluster's masters and agents in the same table as the DC/OS CLI's `dcos node`.
+/// The cluster's masters and agents, in the same table as `dcos node`.
 package struct NodeListingText: Sendable {
   private let spec: ClusterSpec
   private let listing: NodesReport
@@ -27,8 +27,7 @@ package struct NodeListingText: Sendable {
     return table.lines
   }
 
-  /// Returns notes on problems that the table cannot show, such as agents that are missing from
-  /// Mesos.
+  /// The problems that the table cannot show, such as agents that are missing from Mesos.
   package var notes: [String] {
     var notes: [String] = []
     if !listing.members.contains(where: { $0.kind == .agent || $0.kind == .publicAgent }) {
@@ -47,7 +46,7 @@ package struct NodeListingText: Sendable {
   }
 }
 
-/// Formats the cluster's services in the same table as the DC/OS CLI's `dcos service`.
+/// The cluster's services, in the same table as `dcos service`.
 package struct ServiceListingText: Sendable {
   private let listing: ServicesReport
 
@@ -74,8 +73,7 @@ package struct ServiceListingText: Sendable {
 
   private static let unknown = "?"
 
-  /// Formats a number with at most three decimals, because floating-point sums of fractional
-  /// resources are inexact.
+  /// Rounds to three decimals, because floating-point sums of fractional resources are inexact.
   private static func number(_ value: Double?) -> String {
     value.map { String(($0 * 1000).rounded() / 1000) } ?? unknown
   }

@@ -3,13 +3,10 @@ package import ForgeModel
 package import ForgePlanning
 package import ForgeSupport
 
-/// Models the live terminal display of a run, which is redrawn in place. The board has a row for
-/// each node and a column for each stage of `up`, such as `prerequisites`, followed by the latest
-/// progress messages of the running steps. It is a value that events update, and
-/// ``lines(width:height:elapsed:style:)`` renders it without side effects.
+/// The terminal display of a run that is redrawn in place, with a row for each node and a column
+/// for each stage. Events update it, and rendering has no side effects.
 package struct LiveBoard: Sendable {
-  /// A symbol in the progress display, which shows how far one node is in one phase of `up`, such
-  /// as `prerequisites`.
+  /// The progress of one node in one stage.
   private enum Symbol: String {
     case nothing = " "
     case waits = "·"
@@ -22,20 +19,16 @@ package struct LiveBoard: Sendable {
   private struct Row {
     var label: String
     var role: NodeRole?
-    /// This many nodes share this row of the progress display, because they have made the same
-    /// progress.
+    /// The number of nodes that share this row, because they have made the same progress.
     var count = 1
     var running: [StepID: (started: Duration, limit: Duration)] = [:]
     var failed: (id: StepID, summary: String)?
-    /// Maps each phase of `up`, such as `prerequisites`, to the number of unfinished steps in this
-    /// row of the progress display.
+    /// The number of unfinished steps in each stage.
     var left: [Stage: Int]
-    /// Each of these phases of `up`, such as `prerequisites`, has a step that was skipped or
-    /// interrupted.
+    /// The stages with a skipped or interrupted step.
     var skipped: Set<Stage> = []
 
-    /// Returns the rank that decides which rows of the progress display are shown if not all of
-    /// them fit on the screen. Rows with a lower value are shown first.
+    /// The row's rank if not all rows fit. Lower values are shown first.
     var urgency: Int {
       if failed != nil { return 0 }
       if !running.isEmpty { return 1 }
@@ -61,24 +54,19 @@ package struct LiveBoard: Sendable {
   private var rows: [NodeName?: Row] = [:]
   private let order: [NodeName?]
   private let stages: [Stage]
-  /// Maps each step to its index in the plan. The plan lists first the step that has the longest
-  /// chain of work after it.
+  /// Each step's index in the plan, which lists first the step with the longest chain of work after
+  /// it.
   private let places: [StepID: Int]
   private var total = 0
   private var ended = 0
   private var isStopping = false
-  /// Contains the latest progress message of each running step, with the newest message last.
+  /// The latest progress message of each running step, newest last.
   private var words: [(id: StepID, text: String)] = []
-  /// This is the estimated duration of the run, or nil if there is no estimate.
+  /// The estimated duration of the run.
   private let expected: Duration?
 
-  /// A terminal with fewer lines than this has no room for the header that names the phases of
-  /// `up`.
   private static let minimumHeightForHeader = 6
-  /// At most this many progress messages are shown.
   private static let maximumProgressLines = 8
-  /// This many lines are reserved for progress messages, if the terminal has at least four times as
-  /// many lines.
   private static let reservedProgressLines = 4
 
   package init(_ spec: ClusterSpec, plan: Plan, expected: Duration? = nil) {
@@ -130,10 +118,8 @@ package struct LiveBoard: Sendable {
 
   // MARK: drawing
 
-  /// Renders the progress display so that it fits the terminal's width and height, because a line
-  /// that has scrolled away cannot be redrawn. If there is not enough room, nodes with the same
-  /// progress share a row. If the rows still do not fit, failed nodes take priority, followed by
-  /// nodes with a running step.
+  /// Renders the board to fit the terminal, because a line that has scrolled away cannot be
+  /// redrawn.
   package func lines(
     width columns: Int, height: Int, elapsed: Duration, style: TextStyle
   ) -> [TerminalText] {
@@ -163,8 +149,7 @@ package struct LiveBoard: Sendable {
     return minutes > 0 ? "  about \(minutes) min left" : "  longer than expected"
   }
 
-  /// Renders the running step that is on the critical path, followed by the latest progress
-  /// messages, in at most `room` lines.
+  /// Renders the critical path's running step and the latest messages, in at most `room` lines.
   private func progressLines(_ room: Int, _ columns: Int, _ style: TextStyle) -> [TerminalText] {
     let shown = words.suffix(max(0, min(Self.maximumProgressLines, room - 1)))
     let running = rows.values.flatMap(\.running.keys)
@@ -177,8 +162,7 @@ package struct LiveBoard: Sendable {
       }
   }
 
-  /// Merges the rows of nodes that have the same role and the same progress. A merged row takes the
-  /// position of its first node.
+  /// Merges the rows of nodes that have the same role and the same progress.
   private func grouped(_ rows: [Row]) -> [Row] {
     var places: [String: Int] = [:]
     var groups: [Row] = []
@@ -200,8 +184,7 @@ package struct LiveBoard: Sendable {
     return groups
   }
 
-  /// Returns the most urgent rows that fit into `room` lines, in their original order. One line is
-  /// left free for the count of omitted rows.
+  /// Returns the most urgent rows in their original order, leaving a line to count the others.
   private static func rowsThatFit(_ rows: [Row], room: Int) -> [Row] {
     guard rows.count > room else { return rows }
     let places = rows.indices.sorted { one, other in
@@ -210,7 +193,7 @@ package struct LiveBoard: Sendable {
     return places.prefix(max(1, room - 1)).sorted().map { rows[$0] }
   }
 
-  /// Fits the columns of the progress display to the width of the terminal.
+  /// The board's columns, fitted to the width of the terminal.
   private struct Layout {
     let label: Int
     let columns: [(stage: Stage, name: String)]
@@ -219,8 +202,8 @@ package struct LiveBoard: Sendable {
     init(_ rows: [Row], _ stages: [Stage], columns: Int) {
       let label = min(rows.map(\.label.count).max() ?? 0, columns / 3)
       self.label = label
-      // The headings for the phases of `up` are shortened to four letters, or their columns are
-      // dropped, to leave room for the name of the running step.
+      // The headings of the stages are shortened to four letters, or their columns are dropped, to
+      // leave room for the name of the running step.
       let forms = [Int.max, 4].map { letters in
         stages.map { (stage: $0, name: String($0.rawValue.prefix(letters))) }
       }
@@ -261,7 +244,7 @@ package struct LiveBoard: Sendable {
   }
 }
 
-/// Applies terminal colors to text, or leaves the text plain if colors are disabled.
+/// The terminal colors of text, which may be disabled.
 package struct TextStyle: Sendable {
   private let isColoured: Bool
 
@@ -271,12 +254,12 @@ package struct TextStyle: Sendable {
   func dim(_ text: String) -> TerminalText { paint(text, "2") }
   func red(_ text: String) -> TerminalText { paint(text, "31") }
   func green(_ text: String) -> TerminalText { paint(text, "32") }
-  /// Colors the text with one of six colors. The same `number` always selects the same color.
+  /// Returns the text in the color that `number` selects.
   func tinted(_ text: String, _ number: Int) -> TerminalText {
     paint(text, ["36", "32", "33", "35", "34", "96"][number % 6])
   }
 
-  /// Applies an ANSI style code such as `1;31` to the text, if colors are enabled.
+  /// Applies an ANSI style code such as `1;31`, if colors are enabled.
   package func paint(_ text: String, _ style: String) -> TerminalText {
     isColoured && !text.isEmpty ? TerminalText(text, style: style) : TerminalText(text)
   }

@@ -3,18 +3,16 @@ package import ForgeNodeProtocol
 package import ForgeSupport
 internal import FoundationEssentials
 
-/// Formats log entries as lines with the node, time, unit and message.
+/// A formatter of log entries as lines with the node, time, unit and message.
 package struct LogText: Sendable {
-  /// Each node's index selects the color of its name.
+  /// Each node's index, which selects the color of its name.
   private let numbers: [NodeName: Int]
   private let nodeWidth: Int
   private let unitWidth: Int
   private let style: TextStyle
 
-  /// The unit column is at most this many characters wide.
   static let widestUnit = 22
 
-  /// Creates a formatter whose columns are wide enough for the given nodes and units.
   package init(nodes: [NodeName], units: [String], style: TextStyle) {
     numbers = Dictionary(zip(nodes, 0...)) { first, _ in first }
     self.style = style
@@ -22,7 +20,6 @@ package struct LogText: Sendable {
     unitWidth = min(Self.widestUnit, units.map { Self.brief($0).count }.max() ?? 0)
   }
 
-  /// Returns one output line for each line of the entry's message.
   package func lines(_ entry: LogEntry) -> [TerminalText] {
     let name = entry.node.description.padded(to: nodeWidth)
     let head =
@@ -35,7 +32,6 @@ package struct LogText: Sendable {
     return lines.map { head + (isError ? style.red($0) : TerminalText($0)) }
   }
 
-  /// Returns the unit's name without its `.service` suffix.
   private static func brief(_ unit: String) -> String {
     (unit.hasSuffix(".service") ? String(unit.dropLast(".service".count)) : unit).printable
   }

@@ -2,19 +2,15 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Formats what a run destroys or interrupts as text, with one line per distinct loss that lists
-/// all affected nodes.
+/// A run's losses as text, with one line for each distinct loss and its nodes.
 package struct LossText: Sendable {
   private let losses: [Loss]
 
   package init(_ losses: [Loss]) { self.losses = losses }
 
-  /// Returns the lines that list what a run will destroy or interrupt. The result is empty if there
-  /// are no such losses.
   package var planned: [String] { lines("Losses:", losses) }
 
-  /// Returns the lines that list what a finished run has permanently removed. The result is empty
-  /// if there is nothing to list.
+  /// The lines for what a finished run has permanently removed.
   package var gone: [String] { lines("Gone:", losses.filter(\.key.kind.isPermanent)) }
 
   private func lines(_ title: String, _ losses: [Loss]) -> [String] {

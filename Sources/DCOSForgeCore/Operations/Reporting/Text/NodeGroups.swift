@@ -2,16 +2,15 @@ import ForgeModel
 import ForgeSupport
 
 extension ClusterSpec {
-  /// Replaces the node's name and address in `text` with `NODE` and `ADDRESS`, so that messages
-  /// from different nodes can be compared.
+  /// Replaces the node's name and address with placeholders, so that nodes' messages can be
+  /// compared.
   func generalized(_ text: String, of name: NodeName?) -> String {
     guard let name else { return text }
     let address = node(name).map { text.replacingWord("\($0.address)", with: "ADDRESS") }
     return (address ?? text).replacingWord(name.description, with: "NODE")
   }
 
-  /// Groups the nodes whose messages differ only in the node's name and address. A group's text has
-  /// `NODE` and `ADDRESS` placeholders unless all of its messages are identical.
+  /// Groups the nodes whose messages differ only in the node's name and address.
   func folded(_ texts: [(node: NodeName, text: String)]) -> [(nodes: [NodeName], text: String)] {
     texts.gathered { generalized($0.text, of: $0.node) }.map { group in
       let (node, text) = group[0]

@@ -7,7 +7,7 @@ package struct ParameterText: Sendable {
 
   package init(_ parameter: GenconfParameter) { self.parameter = parameter }
 
-  /// Returns the lines that `dcosforge explain` prints for the parameter.
+  /// The lines that `explain` prints.
   package var lines: [String] {
     var lines = ["\(parameter.name): \(parameter.meaning)", ""]
     lines.append("  type      \(parameter.kind.rawValue)")
@@ -21,7 +21,6 @@ package struct ParameterText: Sendable {
     return lines
   }
 
-  /// Returns the parameter's description for JSON output.
   package var record: ParameterRecord {
     ParameterRecord(
       parameter: parameter.name, meaning: parameter.meaning, type: parameter.kind.rawValue,
@@ -30,7 +29,7 @@ package struct ParameterText: Sendable {
       advice: parameter.advice.isEmpty ? nil : parameter.advice)
   }
 
-  /// Returns the parameter's row of the Markdown table in the parameter reference.
+  /// The row of the Markdown table in the parameter reference.
   var row: String {
     let cells = [
       "`\(parameter.name)`", parameter.meaning, parameter.kind.rawValue, parameter.ruleText,
@@ -41,8 +40,7 @@ package struct ParameterText: Sendable {
       .joined(separator: " | ") + " |"
   }
 
-  /// Describes the parameter's default value, separately for each DC/OS release series if the
-  /// default differs between them.
+  /// The default value, for each DC/OS release series if they differ.
   private var defaultDescriptions: [String] {
     var found: [(text: String, from: String)] = []
     for version in DCOSVersion.newest where parameter.span.contains(version) {
@@ -53,7 +51,7 @@ package struct ParameterText: Sendable {
     return found.map { "from \($0.from): \($0.text)" }
   }
 
-  /// Describes whether and how a changed value can be applied to running nodes.
+  /// Whether and how a changed value can be applied to running nodes.
   private var change: String {
     switch ParameterChange.of(parameter.name) {
     case .documented: "in place"

@@ -4,18 +4,15 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Formats events as plain lines for logs and pipes. Each line has the elapsed time, the node, the
-/// step and what happened.
+/// A formatter of events as plain lines, for logs and pipes.
 package struct PlainText: Sendable {
   private let nodeWidth: Int
 
-  /// Creates a formatter whose node column is wide enough for the given names.
   package init(nodes: [NodeName]) {
     nodeWidth = nodes.map(\.description.count).max().map { max($0, 7) } ?? 7
   }
 
-  /// Returns the lines for an event. If `sameAs` names a node, the lines refer to that node's error
-  /// instead of repeating it.
+  /// Returns the lines for an event, which refer to the error of `sameAs` instead of repeating it.
   package func lines(_ event: Event, sameAs: NodeName? = nil) -> [String] {
     let head = Self.head(event.elapsed)
     switch event.kind {
@@ -75,19 +72,17 @@ package struct PlainText: Sendable {
   }
 }
 
-/// Reduces the output of a run that is not verbose. It leaves a step's progress to
-/// ``WaitReminder``, and reports an error that several nodes share only for the first node.
+/// A filter for the output of a run that is not verbose. It leaves progress to ``WaitReminder``,
+/// and reports an error that nodes share only once.
 package struct PlainFilter: Sendable {
   private let spec: ClusterSpec
-  /// Maps each distinct error of this run to the first node for which it was printed.
   private var firstNodeByError: [[String]: NodeName] = [:]
-  /// These nodes' failures were not printed in full, because each repeats the failure of the step
-  /// `first`.
+  /// The nodes whose failures were abbreviated, because each repeats that of the step `first`.
   private var repeats: [(node: NodeName, first: StepID)] = []
 
   package init(_ spec: ClusterSpec) { self.spec = spec }
 
-  /// Returns true if the event should be printed. Call this with every event, in order.
+  /// Returns whether to print the event. Call it with every event, in order.
   package mutating func shows(_ event: Event) -> Bool {
     switch event.kind {
     case .runStarted:
@@ -99,8 +94,7 @@ package struct PlainFilter: Sendable {
     return true
   }
 
-  /// Returns the node for which the event's error was already printed, or nil if the error is new.
-  /// Call this with every event, in order.
+  /// Returns the node for which the event's error was printed. Call it with every event, in order.
   package mutating func nodeThatFirstReported(_ event: Event) -> NodeName? {
     switch event.kind {
     case .stepRetrying(let id, let error, _):
@@ -128,8 +122,7 @@ package struct PlainFilter: Sendable {
     return nil
   }
 
-  /// Returns one line for each failure that several nodes had, listing the nodes other than the
-  /// first one that reported it.
+  /// One line for each shared failure, with the nodes other than the first to report it.
   package var repeatLines: [String] {
     repeats.gathered(by: \.first).map { same in
       "\(same[0].first.kind.rawValue) \(same.map(\.node).nodeSet) FAILED: same as on "
@@ -139,14 +132,11 @@ package struct PlainFilter: Sendable {
 }
 
 extension ForgeError {
-  /// Returns the lines that follow the error's summary: the observed output, the advice and the
-  /// known fault.
+  /// The lines that follow the error's summary.
   package var detailLines: [String] {
     observed.split(whereSeparator: \.isNewline).map(String.init) + adviceLines
   }
 
-  /// Returns the lines with the error's advice, followed by the matching known fault if there is
-  /// one.
   var adviceLines: [String] {
     next.possible.map(\.text).alternatives(after: "→ ", note: note)
       + (KnownFaults.of(self).map {
@@ -156,8 +146,8 @@ extension ForgeError {
 }
 
 extension [String] {
-  /// Returns one line for each alternative, aligned after `label`. Line breaks within an
-  /// alternative are left unindented, because they introduce text that is meant to be pasted.
+  /// Returns one line for each alternative, aligned after `label`. Line breaks within one are left
+  /// unindented, because they introduce text to paste.
   func alternatives(after label: String, note: String = "") -> [String] {
     let choices = enumerated().map { ($0 == 0 ? "" : "or ") + $1 }
     return (choices + (note.isEmpty ? [] : [note])).enumerated().map { index, line in

@@ -3,7 +3,7 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Formats a plan as text that shows what would be done to each node, and why.
+/// A plan as text that shows what would be done to each node, and why.
 package struct PlanText: Sendable {
   private let spec: ClusterSpec
   private let plan: Plan
@@ -15,8 +15,6 @@ package struct PlanText: Sendable {
     self.plan = plan
   }
 
-  /// Returns the whole plan: the refusals first, then the steps grouped by node, the warnings and a
-  /// summary.
   package var lines: [String] {
     var lines = overview + refusalLines
     let steps = Dictionary(grouping: plan.steps, by: \.id.node)
@@ -64,8 +62,7 @@ package struct PlanText: Sendable {
     return lines
   }
 
-  /// Describes the nodes and resources of a new cluster. The result is empty if the cluster already
-  /// exists.
+  /// The nodes and resources of a new cluster.
   private var overview: [String] {
     guard plan.createsCluster else { return [] }
     let nodes = spec.nodes.filter { !plan.uninspected.contains($0.name) }
@@ -91,7 +88,6 @@ package struct PlanText: Sendable {
     return [head] + table.lines + [""]
   }
 
-  /// Returns the reasons why the plan is refused, each followed by its advice.
   package var refusalLines: [String] {
     SharedFailure.all(plan.refusals, in: spec).flatMap { refusal -> [String] in
       var lines = "refused: \(refusal.first)".split(whereSeparator: \.isNewline).map(String.init)
@@ -103,8 +99,7 @@ package struct PlanText: Sendable {
     }
   }
 
-  /// Returns why each unreachable node could not be reached. A reason that several nodes share is
-  /// spelled out only for the first of them.
+  /// The reason why each node is unreachable. A shared reason is spelled out only once.
   private var unreachableReasons: [NodeName: String] {
     var reasons = plan.unseen
     let seen = spec.nodes.compactMap { node in plan.unseen[node.name].map { (node.name, $0) } }
@@ -114,7 +109,7 @@ package struct PlanText: Sendable {
     return reasons
   }
 
-  /// Returns the plan's last line, which counts its changes and checks, or its refusals.
+  /// The last line, which counts the plan's changes and checks, or its refusals.
   package var summary: String {
     guard plan.refusals.isEmpty else {
       let way =

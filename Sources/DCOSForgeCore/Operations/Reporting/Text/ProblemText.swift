@@ -3,19 +3,17 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Formats the problems that `repair` found as a table.
+/// A table of the problems that `repair` found.
 package struct ProblemText: Sendable {
   private let spec: ClusterSpec
   private let problems: [Problem]?
 
-  /// Prepares the table of problems that `repair` found. Pass nil for `problems` if the cluster
-  /// does not exist.
+  /// Creates the table. Pass nil for `problems` if the cluster does not exist.
   package init(_ spec: ClusterSpec, _ problems: [Problem]?) {
     self.spec = spec
     self.problems = problems
   }
 
-  /// Returns the table followed by the advice, or a single line if there is nothing to repair.
   package var lines: [String] {
     guard let problems else {
       return [

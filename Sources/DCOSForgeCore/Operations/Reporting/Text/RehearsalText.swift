@@ -6,26 +6,22 @@ package import ForgeRehearsal
 import ForgeSimulation
 import ForgeSupport
 
-/// Formats one simulation run of `rehearse`: what would happen, how long it would take, and which
-/// steps determine that time.
+/// The text output of one simulation run of `rehearse`.
 package struct RehearsalText: Sendable {
   private let spec: ClusterSpec
   private let simulationRun: SimulationRun
-  /// This command line reproduces the simulation run.
+  /// The command line that reproduces the simulation run.
   private let command: String
 
-  /// The timeline's bars span at most this many terminal columns.
+  /// The maximum width of the timeline's bars, in terminal columns.
   private static let barWidth = 38
 
-  /// `command` is the command line that reproduces the simulation run.
   package init(_ spec: ClusterSpec, _ simulationRun: SimulationRun, command: String) {
     self.spec = spec
     self.simulationRun = simulationRun
     self.command = command
   }
 
-  /// Returns the scenario, the first run's timeline and critical path, a table of all runs if there
-  /// are several, and the verdict.
   package var lines: [String] {
     var lines = head + [""]
     if let first = simulationRun.commandRuns.first {
@@ -77,8 +73,6 @@ package struct RehearsalText: Sendable {
     return [head, ""] + table.lines + [""] + criticalPath(report)
   }
 
-  /// Explains why the given steps took no time: either they were skipped, or they had nothing to
-  /// do.
   private func reasonForNotRunning(_ records: [StepRecord]) -> String {
     for case .skipped(let because, _) in records.map(\.outcome) { return "skipped: \(because)" }
     return "nothing to do"
@@ -89,8 +83,7 @@ package struct RehearsalText: Sendable {
     return "0" + String(repeating: " ", count: max(1, Self.barWidth - 1 - end.count)) + end
   }
 
-  /// Draws the interval from `from` to `to` as a bar of `symbol` characters, scaled so that `total`
-  /// fills the full width.
+  /// Draws an interval as a bar, scaled so that `total` fills the width.
   private func bar(
     _ from: Duration, _ to: Duration, _ total: Duration, of symbol: String
   ) -> String {
@@ -158,19 +151,17 @@ package struct RehearsalText: Sendable {
   }
 }
 
-/// Formats the summary of simulation runs over many seeds.
+/// The summary of simulation runs over many seeds.
 package struct SeedSummaryText: Sendable {
   private let summary: SeedSummary
   private let command: @Sendable (UInt64) -> String
 
-  /// `command` returns the command line that reproduces the run with a given seed.
+  /// Creates the text. `command` returns the command line that reproduces a seed's run.
   package init(_ summary: SeedSummary, command: @escaping @Sendable (UInt64) -> String) {
     self.summary = summary
     self.command = command
   }
 
-  /// Returns lines that say how many simulations kept every invariant, how long they took, and
-  /// which one was the first to violate an invariant.
   package var lines: [String] {
     let entries = summary.entries
     let runs = entries.reduce(0) { $0 + $1.runs }
@@ -193,9 +184,7 @@ package struct SeedSummaryText: Sendable {
 }
 
 extension SeedSummaryText {
-  /// Returns a line with the median, 95th percentile and maximum of the time that the simulated
-  /// cluster took to become healthy, including any reruns of dcosforge. Only simulations with the
-  /// initial state `beginning` count. Returns nil if none of them has such a time.
+  /// Returns a line with percentiles of the time until the cluster was healthy, including reruns.
   private func healthy(_ head: String, from beginning: Scenario.Beginning) -> String? {
     let times = [50, 95, 100].compactMap { percent in
       summary.timeToHealthy(percentile: percent, from: beginning).map { time in
@@ -211,7 +200,7 @@ extension SeedSummaryText {
 }
 
 extension SimulationRun.CommandRun {
-  /// Describes in a word or two how the run ended.
+  /// How the run ended, in a word or two.
   var phrase: String {
     switch ending {
     case .killed: "killed"

@@ -5,8 +5,7 @@ package import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Formats the summary at the end of a run: each node's result, the failures, the web UIs, and the
-/// duration with its critical path.
+/// The summary at the end of a run.
 package struct RunSummary: Sendable {
   private let spec: ClusterSpec
   private let report: RunReport
@@ -59,8 +58,7 @@ package struct RunSummary: Sendable {
     return table.lines
   }
 
-  /// Returns the text of a node's RESULT column. It shows the node's first failure, or else why the
-  /// node was skipped, or else the number of changes.
+  /// Returns the node's first failure, or else why it was skipped, or else its number of changes.
   private func result(
     of node: NodeName, _ own: [StepRecord], _ verdict: StepRecord?, isDetailedBelow: Bool
   )
@@ -102,8 +100,7 @@ package struct RunSummary: Sendable {
     }
   }
 
-  /// Returns one line per distinct warning, because nodes that boot the same image produce the same
-  /// warnings.
+  /// One line per distinct warning, because nodes that boot the same image warn alike.
   private var warningLines: [String] {
     var steps: [String: [StepID]] = [:]
     for record in report.records {
@@ -123,8 +120,7 @@ package struct RunSummary: Sendable {
     }
   }
 
-  /// Returns one table that combines the failed checks of all nodes, followed by the advice for
-  /// them.
+  /// One table of the failed checks of all nodes, followed by their advice.
   private var findingLines: [String] {
     let errors = report.records.compactMap(\.failure).filter { !$0.findings.isEmpty }
     guard !errors.isEmpty else { return [] }

@@ -3,9 +3,8 @@ package import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Groups the occurrences of one failure on one or more nodes, so that it is reported only once.
-/// Errors count as the same failure if their summaries and advice differ only in the node's name
-/// and address.
+/// A failure on one or more nodes, which is reported only once. Errors are the same failure if
+/// their summaries and advice differ only in the node's name and address.
 package struct SharedFailure: Sendable {
   private struct Member {
     var step: StepID?
@@ -16,13 +15,11 @@ package struct SharedFailure: Sendable {
   private let spec: ClusterSpec
   private let members: [Member]
 
-  /// Groups errors into shared failures. An error whose subject is not a node forms a group of its
-  /// own.
+  /// Groups errors. One whose subject is not a node forms a group of its own.
   package static func all(_ errors: [ForgeError], in spec: ClusterSpec) -> [SharedFailure] {
     gather(errors.map { Member(error: $0, node: spec.node(blamedBy: $0)) }, in: spec)
   }
 
-  /// Groups the errors of a run's failed steps into shared failures.
   static func all(_ records: [StepRecord], in spec: ClusterSpec) -> [SharedFailure] {
     let members = records.compactMap { record in
       record.failure.map { Member(step: record.step.id, error: $0, node: record.step.id.node) }
@@ -39,17 +36,16 @@ package struct SharedFailure: Sendable {
 
   var first: ForgeError { members[0].error }
 
-  /// Returns the affected nodes. The list is empty for a cluster-wide failure.
+  /// The affected nodes, or none for a cluster-wide failure.
   var nodes: [NodeName] { members.compactMap(\.node) }
 
-  /// This is the name of the failed step with the affected nodes, such as `time lxb00[1-3]`.
+  /// The failed step with its nodes, such as `time lxb00[1-3]`.
   var step: String {
     guard let step = members[0].step else { return "" }
     return members.count > 1 ? "\(step.kind.rawValue) \(nodes.nodeSet)" : step.description
   }
 
-  /// Returns the suffix ` on SUBJECT` that says where the step failed, or an empty string if the
-  /// step's name already says so.
+  /// The suffix ` on SUBJECT`, or empty if the step's name already says where it failed.
   var place: String {
     first.subject.isEmpty || first.subject == members[0].step?.node?.description
       ? "" : " on \(shared(\.subject))"
@@ -57,18 +53,15 @@ package struct SharedFailure: Sendable {
 
   var summary: String { shared(\.summary) }
 
-  /// Returns `subject: summary`, for reporting an error that does not belong to a step.
+  /// The subject and summary, for an error that does not belong to a step.
   package var headline: String {
     let subject = members.count > 1 ? nodes.nodeSet : first.subject
     return subject.isEmpty ? summary : "\(subject): \(summary)"
   }
 
-  /// Returns the lines that follow the summary: the observed output, the advice and the known
-  /// fault.
   package var detailLines: [String] { observedLines() + adviceLines }
 
-  /// Returns each distinct observed output once, as reported by the first node that had it, with at
-  /// most `limit` lines each.
+  /// Returns each distinct observed output once, with at most `limit` lines each.
   func observedLines(limit: Int = .max) -> [String] {
     let groups = members.gathered { spec.generalized($0.error.observed, of: $0.node) }
     return groups.flatMap { group -> [String] in
@@ -82,8 +75,7 @@ package struct SharedFailure: Sendable {
     }
   }
 
-  /// Returns the first node's advice without placeholders, so that its commands can be run as
-  /// printed.
+  /// The first node's advice, without placeholders so that its commands can be run as printed.
   var adviceLines: [String] {
     let isSame = members.allSatisfy { $0.error.advice == first.advice }
     return (isSame ? first : first.addingAdvice("likewise for \(nodes.dropFirst().nodeSet)"))
@@ -98,16 +90,13 @@ package struct SharedFailure: Sendable {
 }
 
 extension ForgeError {
-  /// Returns a key for reporting the same error on several nodes only once. Errors with equal keys
-  /// are reported together.
+  /// Returns a key that is equal for errors that are reported together.
   func groupingKey(on node: NodeName, in spec: ClusterSpec) -> [String] {
     ([subject, summary] + adviceLines).map { spec.generalized($0, of: node) }
   }
 }
 
 extension ClusterSpec {
-  /// Returns the node that is the error's subject, or nil if the subject is not a node of this
-  /// cluster.
   func node(blamedBy error: ForgeError) -> NodeName? {
     NodeName(error.subject).flatMap { node($0)?.name }
   }

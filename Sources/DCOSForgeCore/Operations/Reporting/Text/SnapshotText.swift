@@ -3,7 +3,7 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// Formats a cluster's snapshots as a table.
+/// A table of a cluster's snapshots.
 package struct SnapshotText: Sendable {
   private let cluster: String
   private let snapshots: [SnapshotCatalog.Snapshot]

@@ -8,8 +8,7 @@ import ForgeRedaction
 import ForgeState
 import ForgeSupport
 
-/// Formats the output of `status`: the nodes, the matrix of health checks, the ZooKeeper ensemble
-/// and the root cause.
+/// The text output of `status`.
 package struct StatusText: Sendable {
   private let spec: ClusterSpec
   private let health: ClusterHealth
@@ -19,12 +18,11 @@ package struct StatusText: Sendable {
     self.health = health
   }
 
-  /// The check matrix has at most this many node columns. For a larger cluster, it shows only
-  /// unhealthy nodes.
+  /// The most node columns in the check matrix. For a larger cluster, it shows only unhealthy
+  /// nodes.
   static let matrixLimit = 10
 
-  /// Describes the progress of the `up` that is creating the cluster, or returns nil if no such run
-  /// is in progress.
+  /// The progress of an `up` that is creating the cluster.
   private var creationLines: [String]? {
     guard let run = health.run, health.isNew, run.command == "up" else { return nil }
     let vms = health.nodes.filter { $0.machine != .existing }
@@ -45,8 +43,7 @@ package struct StatusText: Sendable {
     return nodeTable + [""] + matrix + whole + versionMismatchLines + drift + causes + closingLines
   }
 
-  /// Returns the lines to print instead of the checks when an error makes their results
-  /// meaningless, or nil if there is no such error.
+  /// The lines to print instead of the checks when an error makes their results meaningless.
   var obstacleLines: [String]? {
     health.obstacle.map(\.redacted).map { error in
       creationLines ?? ["\(spec.name): \(error.summary)"] + error.detailLines.map { "  " + $0 }
@@ -59,7 +56,7 @@ package struct StatusText: Sendable {
     }
   }
 
-  /// Returns the final verdict line, preceded by notes that may explain it.
+  /// The verdict, preceded by notes that may explain it.
   var closingLines: [String] {
     let note =
       health.run.map { "note: \($0.command.printable) is running (\($0))" }
@@ -70,7 +67,7 @@ package struct StatusText: Sendable {
       + [note, "\(spec.name) is \(health.summary)"].compactMap(\.self)
   }
 
-  /// Returns the verdict and the root cause on one line, for use in a shell prompt.
+  /// The verdict and the root cause on one line, for a shell prompt.
   package var short: String {
     let cause = health.obstacle?.summary ?? health.firstCause?.description
     return "\(spec.name) \(health.verdict.rawValue)" + (cause.map { ": \($0)" } ?? "")
@@ -92,7 +89,6 @@ package struct StatusText: Sendable {
     return table.lines
   }
 
-  /// Returns a table with a row for each health check and a column for each node.
   private var matrix: [String] {
     let shown =
       health.nodes.count <= Self.matrixLimit
@@ -117,16 +113,14 @@ package struct StatusText: Sendable {
 
   private var ensemble: String { "zookeeper: \(health.zooKeeperSummary)" }
 
-  /// Returns a line that says whether the cluster would tolerate the failure of a master. Returns
-  /// nil if the cluster is down or its state is unknown.
   var masterFailure: String? {
     guard health.verdict == .healthy || health.verdict == .degraded else { return nil }
     return "master failure: "
       + (health.singlePointOfFailure(of: spec).map { "not tolerated: \($0)" } ?? "tolerated")
   }
 
-  /// Lists the DC/OS version on each node if the nodes differ from each other or from the cluster
-  /// file. That happens before an upgrade, during one, and after one that missed some nodes.
+  /// The nodes' DC/OS versions, if they differ from each other or from the cluster file. That
+  /// happens before an upgrade, during one, and after one that missed some nodes.
   private var versionMismatchLines: [String] {
     let nodes = Dictionary(grouping: health.nodes.filter { $0.release != nil }) { $0.release ?? "" }
     let wanted = spec.dcos.version.description
@@ -139,7 +133,7 @@ package struct StatusText: Sendable {
       } + (isAsWanted ? [] : ["  \(wanted): in the cluster file"])
   }
 
-  /// Lists the changes that were made to the cluster outside dcosforge.
+  /// The changes that were made to the cluster outside dcosforge.
   var drift: [String] {
     var lines = Self.short(
       health.drift.flatMap { drift in drift.changes.map { "  \($0) on \(drift.nodes.brief)" } })
@@ -150,8 +144,7 @@ package struct StatusText: Sendable {
       ? [] : ["drift: changed outside dcosforge; to keep it, \(spec.driftAdvice):"] + lines
   }
 
-  /// Lists the unhealthy components: the root cause first, then other independent failures, then
-  /// the components that those block, and finally warnings and ignored checks.
+  /// The root cause, other failures, the checks that they block, warnings and ignored checks.
   private var causes: [String] {
     var cause: [String] = []
     var own: [Finding] = []

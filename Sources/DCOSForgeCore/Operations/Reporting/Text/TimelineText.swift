@@ -6,8 +6,7 @@ import ForgePlanning
 package import ForgeState
 import ForgeSupport
 
-/// Formats the timeline of a run for the terminal, with a bar for each step and the critical path
-/// highlighted.
+/// The timeline of a run for the terminal, with a bar for each step.
 package struct TimelineText: Sendable {
   private let history: RunHistory
   private let run: PastRun
@@ -15,12 +14,9 @@ package struct TimelineText: Sendable {
   private let other: (run: PastRun, timeline: Timeline)?
   private let barWidth: Int
 
-  /// The table has at most this many rows for each kind of step. If there are more steps, the
-  /// critical and the longest ones get their own rows, and the rest share one row.
+  /// The row limit, beyond which all but the critical and longest steps of a kind share one row.
   static let maximumRowsPerKind = 8
 
-  /// Prepares the timeline of `run` for a terminal that is `columns` wide, optionally compared with
-  /// the run `other`.
   package init(_ history: RunHistory, _ run: PastRun, comparedWith other: PastRun?, columns: Int) {
     self.history = history
     self.run = run
@@ -67,10 +63,10 @@ package struct TimelineText: Sendable {
     return table.lines
   }
 
-  /// Represents a table row for one step, or for several steps of the same kind.
+  /// A row for one step, or for several of the same kind.
   private struct Row {
     var kind: StepKind
-    /// This identifies the row's step, and is nil if the row combines several steps.
+    /// The step, or nil if the row combines several.
     var id: StepID?
     var place: String
     var took: Duration
@@ -80,7 +76,6 @@ package struct TimelineText: Sendable {
     var symbol: String
   }
 
-  /// Returns the steps that are on the critical path, failed, or took long enough to be visible.
   private var visible: [Timeline.Bar] {
     timeline.bars.filter { bar in
       bar.isCritical || bar.record.failure != nil || bar.duration >= shortest
@@ -118,8 +113,7 @@ package struct TimelineText: Sendable {
       symbol: bar.record.failure != nil ? "×" : symbolUnlessFailed)
   }
 
-  /// Combines steps into one row that shows their longest duration and their smallest slack (the
-  /// delay that would not have lengthened the run). Returns nil if `bars` is empty.
+  /// Combines steps into one row with their longest duration and their smallest slack.
   private static func row(_ kind: StepKind, _ bars: ArraySlice<Timeline.Bar>) -> Row? {
     guard let started = bars.map(\.record.started).min(), let ended = bars.map(\.record.ended).max()
     else { return nil }
@@ -155,8 +149,7 @@ package struct TimelineText: Sendable {
         ? ["\(hidden.of("step")) shorter than \(shortest.brief) not shown; see -o json"] : [])
   }
 
-  /// Formats `now` minus `before` with a sign. Returns an empty string if the durations differ by
-  /// less than a second.
+  /// Formats `now` minus `before` with a sign, or as an empty string if it is under a second.
   static func difference(_ now: Duration, _ before: Duration) -> String {
     let difference = now - before
     guard difference >= .seconds(1) || difference <= .seconds(-1) else { return "" }
@@ -164,7 +157,7 @@ package struct TimelineText: Sendable {
   }
 }
 
-/// Formats how a run ended, such as `healthy`, `killed`, or the step at which it failed.
+/// The words for how a run ended, such as `healthy` or `killed`.
 enum RunEndingText {
   static func words(_ run: PastRun, _ ending: RunHistory.Ending) -> String {
     switch ending {
@@ -186,7 +179,7 @@ enum RunEndingText {
   }
 }
 
-/// Formats the history of all runs as a table.
+/// A table of all recorded runs.
 package struct HistoryText: Sendable {
   private let history: RunHistory
 
@@ -212,7 +205,7 @@ package struct HistoryText: Sendable {
 }
 
 extension PastRun {
-  /// Returns the number of steps that changed something.
+  /// The number of steps that changed something.
   package var changes: Int {
     events.count { event in
       if case .stepFinished(_, .changed) = event.kind { true } else { false }

@@ -2,11 +2,11 @@ package import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
-/// Says what each running step waits for, once the wait is unusual and then every minute. A step
-/// reports its progress only when that changes, and CI services end a job that is silent.
+/// A reminder of what each running step waits for, once the wait is unusual and then every minute.
+/// A step reports its progress only when that changes, and CI services end a job that is silent.
 package struct WaitReminder: Sendable {
   package static let interval = Duration.seconds(60)
-  /// No wait that is shorter than this counts as unusual.
+  /// The shortest wait that counts as unusual.
   private static let shortestWait = Duration.seconds(15)
 
   private var running: [StepID: (due: Duration, status: String)] = [:]

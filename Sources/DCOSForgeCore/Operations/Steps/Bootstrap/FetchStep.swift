@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Verifies that a node can download from the bootstrap node.
+/// A step that verifies that a node can download from the bootstrap node.
 struct FetchStep: Step {
   let node: NodeSpec
 

@@ -4,13 +4,12 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Uploads `genconf/` to the bootstrap node and runs `dcos_generate_config.sh`.
+/// A step that uploads `genconf/` to the bootstrap node and runs `dcos_generate_config.sh`.
 struct GenerateStep: Step {
   let node: NodeSpec
-  /// These nodes are queried for the DC/OS configuration that they run, which an installer built by
-  /// `recover-installer` must reproduce.
+  /// The nodes whose running configuration an installer from `recover-installer` must reproduce.
   let referenceNodes: [NodeSpec]
-  /// An upgrade script is generated for each of these installed DC/OS versions.
+  /// The installed DC/OS versions, each of which gets an upgrade script.
   let upgradesFrom: [DCOSVersion]
   let upgradeScripts: StepOutput<[UpgradeScript]>
 
@@ -69,10 +68,9 @@ struct GenerateStep: Step {
     return report.changed ? .changed("generated DC/OS \(version)") : .unchanged("already generated")
   }
 
-  /// Returns the running configuration that most of the `referenceNodes` have, so that a manual
-  /// edit on one node does not count. Returns nil if none of them runs the DC/OS version in the
-  /// cluster file. In that case the cluster is new, or the installer was recovered from another
-  /// cluster.
+  /// Returns the configuration that most `referenceNodes` run, so that one manual edit does not
+  /// count. Returns nil if none runs the wanted version: the cluster is new, or the installer was
+  /// recovered from another.
   private func proof(
     _ context: StepContext
   ) async throws(ForgeError) -> (proof: InstallerVerification, witness: NodeSpec)? {

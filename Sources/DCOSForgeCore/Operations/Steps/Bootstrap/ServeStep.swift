@@ -2,11 +2,10 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Runs the nginx container that serves the generated DC/OS install files from the bootstrap node.
+/// A step that runs the nginx container that serves the install files on the bootstrap node.
 struct ServeStep: Step {
   let node: NodeSpec
-  /// Receives the SHA-256 of the served `dcos_install.sh`, which is read over SSH. Nodes refuse to
-  /// run a script with any other checksum.
+  /// The checksum of the served `dcos_install.sh`, read over SSH. Nodes refuse any other script.
   let installer: StepOutput<SHA256Sum>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

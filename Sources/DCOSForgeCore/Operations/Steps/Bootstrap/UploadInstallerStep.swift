@@ -2,8 +2,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Uploads `dcos_generate_config.sh` to the bootstrap node. The upload needs only SSH, so it runs
-/// while the node's prerequisites are being installed.
+/// A step that uploads `dcos_generate_config.sh` to the bootstrap node. It needs only SSH, so it
+/// runs while the prerequisites are being installed.
 struct UploadInstallerStep: Step {
   let node: NodeSpec
 

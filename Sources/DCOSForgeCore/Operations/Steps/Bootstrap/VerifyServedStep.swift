@@ -2,11 +2,9 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Verifies that the original bootstrap node of an imported cluster still serves the configuration
-/// that the cluster runs.
+/// A step that verifies that an imported cluster's bootstrap node serves the running configuration.
 struct VerifyServedStep: Step {
-  /// Receives the SHA-256 of the `dcos_install.sh` that a master downloaded. Nodes refuse to run a
-  /// script with any other checksum.
+  /// The checksum of the `dcos_install.sh` that a master downloaded. Nodes refuse any other script.
   let installer: StepOutput<SHA256Sum>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -2,7 +2,7 @@ import ForgeClusterAccess
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Drains and reactivates a Mesos agent, which stays registered throughout.
+/// The draining and reactivation of a Mesos agent, which stays registered throughout.
 struct AgentMaintenance {
   let agent: NodeSpec
   /// Whether a drain is recorded in the VM's metadata, so that a later run reactivates the agent.
@@ -29,8 +29,7 @@ struct AgentMaintenance {
     }
   }
 
-  /// Polls the Mesos leader's entry for the agent, and acts on it as `decide` says, for at most
-  /// `limits.join`. `decide` is called only while the leader lists the agent.
+  /// Polls the leader's entry for the agent, and acts on it as `decide` says.
   private func transition(
     failure: String, _ context: StepContext,
     decide: (AgentsReport.Agent) async -> AgentTransition.Action

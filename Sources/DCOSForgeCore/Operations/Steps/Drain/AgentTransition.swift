@@ -6,21 +6,18 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Brings an agent into a target state (drained, gone or active) through Mesos's operator API.
-/// Decisions are based only on the agent list of a leader that has recovered its registry.
+/// A change of an agent to drained, gone or active, through Mesos's operator API. Decisions are
+/// based only on the agent list of a leader that has recovered its registry.
 struct AgentTransition {
   let agent: NodeName
   let address: IPv4Address
-  /// This is the summary of the error if the agent cannot be drained, reactivated or marked gone.
+  /// The summary of the error if the transition fails.
   let failure: String
-  /// This advice is appended to the error if the agent cannot be drained, reactivated or marked
-  /// gone.
+  /// The advice to append to that error.
   var alternative = ""
   /// Whether a drain is recorded in the VM's metadata, so that a later run reactivates the agent.
   var recordsDrain = false
 
-  /// The next action in draining, reactivating or removing an agent, chosen from the agent's entry
-  /// in the Mesos leader's list.
   enum Action {
     case finish
     case send(OperatorCall)
@@ -28,8 +25,7 @@ struct AgentTransition {
     case fail(ForgeError)
   }
 
-  /// Describes what draining, reactivating or removing an agent is waiting for, and what the
-  /// operator can do about it.
+  /// What a transition is waiting for, and what the operator can do about it.
   struct Blocker {
     var status: String
     var advice: String
@@ -44,8 +40,7 @@ struct AgentTransition {
         advice: "check \(dcosforge: ["logs", name, "--component", "mesos-agent"])")
     }
 
-    /// Describes the wait for an agent that is still draining. The description names the
-    /// `disconnected` schedulers, because Mesos completes a drain only after the schedulers have
+    /// Returns the wait for a drain, which Mesos completes only after the schedulers have
     /// acknowledged the termination of their tasks.
     static func draining(disconnected: [String]) -> Blocker {
       let status = "the agent is DRAINING, which Mesos cannot cancel"
@@ -64,15 +59,14 @@ struct AgentTransition {
     }
   }
 
-  /// Once a drain has taken this long, the frameworks are listed to find disconnected schedulers.
-  /// They are listed again only while one is disconnected, because that list is O(nodes).
+  /// The time after which a drain lists the frameworks to find disconnected schedulers. That list
+  /// is O(nodes), so it is read again only while one is disconnected.
   private static let slowDrainThreshold = Duration.seconds(20)
 
-  /// Drives an agent to its target state by polling the masters in turn for the leader's agent
-  /// list, and performing the action that `decide` returns. `list` must return a list that was
-  /// requested after the given moment, or nil if there is none yet. `decide` receives nil if the
-  /// leader does not know the agent. It is not called while the agent is DRAINING or has yet to
-  /// re-register.
+  /// Polls the masters in turn for the leader's agent list, and performs the action from `decide`.
+  /// `list` must return a list that was requested after the given moment, or nil if there is none
+  /// yet. `decide` receives nil if the leader does not know the agent, and is not called while the
+  /// agent is DRAINING or has yet to re-register.
   func run(
     _ context: StepContext, list: (NodeSpec, Moment) async throws(ForgeError) -> AgentsReport?,
     decide: (AgentsReport.Agent?) async -> Action

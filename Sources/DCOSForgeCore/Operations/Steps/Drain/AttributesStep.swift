@@ -6,9 +6,8 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Applies the cluster file's Mesos attributes to an agent, and waits until the agent has
-/// registered again. The agent's old ID is never marked gone, because Marathon would then destroy
-/// the agent's persistent volumes.
+/// A step that applies the Mesos attributes to an agent, and waits until it has registered again.
+/// The old ID is never marked gone, because Marathon would then destroy the persistent volumes.
 struct AttributesStep: Step {
   let agent: NodeSpec
 

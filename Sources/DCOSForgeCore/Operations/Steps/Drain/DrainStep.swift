@@ -5,8 +5,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Stops the tasks of an agent whose VM is about to be removed. Draining requires DC/OS 2.0 or
-/// later. The agent can be reactivated afterward.
+/// A step that stops the tasks of an agent whose VM is about to be removed. Draining requires DC/OS
+/// 2.0 or later, and the agent can be reactivated afterward.
 struct DrainStep: Step {
   let agent: NodeName
 
@@ -49,9 +49,9 @@ struct DrainStep: Step {
     return outcome
   }
 
-  /// Polls the Mesos leader's entry for an agent that is leaving the cluster, and acts on it as
-  /// `decide` says. `decide` receives nil if Mesos has already forgotten the agent. `options` are
-  /// the `wipe` options that an error suggests for skipping the drain.
+  /// Polls the leader's entry for a departing agent, and acts on it as `decide` says. `decide`
+  /// receives nil if Mesos has forgotten the agent. An error suggests the `wipe` options in
+  /// `options` for skipping the drain.
   func runTransition(
     _ address: IPv4Address, _ context: StepContext, skippedBy options: ArgumentList = "--force",
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action

@@ -14,7 +14,7 @@ import ForgeSupport
 struct LostVolumes {
   let node: NodeName
   let address: IPv4Address
-  /// The agent's Mesos ID, if it is known.
+  /// The agent's Mesos ID.
   var agentID: String?
 
   /// The time for which the masters are asked in turn, which outlasts an election of Marathon.
@@ -22,10 +22,9 @@ struct LostVolumes {
   /// The same limit if the answer only makes a warning more exact.
   private static let adviceTimeout = Duration.seconds(10)
 
-  /// Has Marathon release the volumes that the plan lists, and returns the outcome of marking the
-  /// agent gone, which must have succeeded. `entry` is the agent as Mesos last listed it, if it
-  /// did. An instance that is not released adds to `warnings` the command that releases it. Throws
-  /// only if the run is interrupted.
+  /// Has Marathon release the plan's volumes of an agent that is marked gone. `entry` is the agent
+  /// as Mesos last listed it. An instance that is not released gets a warning with the command that
+  /// releases it. Throws only if the run is interrupted.
   func release(
     listedAs entry: AgentsReport.Agent?, warnings: [String] = [], _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {

@@ -4,8 +4,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Tells Mesos that the agents whose disks this run erases are gone, so that frameworks release
-/// their persistent volumes, and tells Marathon too where that is not enough (``LostVolumes``).
+/// A step that marks gone the agents whose disks the run erases, so that frameworks release their
+/// persistent volumes. ``LostVolumes`` tells Marathon too where that is not enough.
 struct MarkGoneStep: Step {
   let node: NodeName
   let agents: [FormerAgent]
@@ -28,8 +28,8 @@ struct MarkGoneStep: Step {
       : .unchanged("not marked gone", warnings: warnings)
   }
 
-  /// Records in the VM's metadata that the agent is marked gone, so that `wipe --undo` knows that
-  /// the agent cannot rejoin.
+  /// Records in the VM's metadata that the agent is gone, so that `wipe --undo` knows it cannot
+  /// rejoin.
   private func record(_ agent: FormerAgent, _ context: StepContext) async throws(ForgeError) {
     var metadata = agent.metadata
     metadata.pending.insert(.gone)

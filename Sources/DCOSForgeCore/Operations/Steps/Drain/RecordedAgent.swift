@@ -5,31 +5,29 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Identifies an agent by the Mesos ID in its VM's metadata, because Mesos may have stopped listing
-/// the agent's address. `MARK_AGENT_GONE` accepts an agent that is unreachable or already gone
-/// (Apache Mesos `src/master/http.cpp`, `_markAgentGone`).
+/// An agent identified by the Mesos ID in its VM's metadata, because Mesos may have stopped listing
+/// its address. `MARK_AGENT_GONE` accepts an agent that is unreachable or already gone (Apache
+/// Mesos `src/master/http.cpp`, `_markAgentGone`).
 struct RecordedAgent {
   let metadata: VMMetadata
 
-  /// This is the timeout for marking one agent gone before the disks left over from its removed VM
-  /// are erased.
+  /// The timeout for marking one agent gone before its kept disks are erased.
   private static let keptDiskTimeout = Duration.seconds(30)
   private static let staleTasksWarning =
     "before DC/OS 2.0, the tasks of a gone agent may stay unreachable until the leading master "
     + "is restarted (MESOS-9545)"
 
   private enum Answer {
-    /// The agent is marked gone. The value is its entry, if Mesos still listed it.
+    /// An agent that is marked gone, with its entry if Mesos still listed it.
     case gone(AgentsReport.Agent?)
-    /// A new leader waits for the agent to register again. If it were marked gone now, that wait
-    /// would never end (`Master::markGone`).
+    /// An agent that a new leader waits for. If it were marked gone, that wait would never end
+    /// (`Master::markGone`).
     case awaited
     case unknown, inUse
   }
 
-  /// Marks the recorded agent ID gone in Mesos, waiting for at most `limit` if one is given, and
-  /// has Marathon release the agent's persistent volumes. If that is impossible or unsafe, the
-  /// outcome contains a warning instead.
+  /// Marks the agent gone, and has Marathon release its persistent volumes. If that is impossible
+  /// or unsafe, the outcome has a warning instead.
   func markGone(within limit: Duration? = nil, _ context: StepContext) async throws(ForgeError)
     -> StepOutcome
   {
@@ -81,8 +79,8 @@ struct RecordedAgent {
     }
   }
 
-  /// Marks agents as gone in Mesos, given the metadata stored with the disks that their removed VMs
-  /// left behind. A failure is reported as a warning, so that the disks can still be erased.
+  /// Marks the agents of kept disks gone. A failure is a warning, so that the disks can still be
+  /// erased.
   static func markGone(
     _ vmMetadata: [VMMetadata], _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
@@ -117,8 +115,7 @@ struct RecordedAgent {
 }
 
 extension StepContext {
-  /// Stores in each agent's VM metadata the ID that the Mesos leader lists for it. Returns true if
-  /// the leader lists all of the agents.
+  /// Stores each agent's ID in its VM's metadata, and returns whether the leader lists them all.
   @discardableResult
   func recordAgentIDs(of nodes: [NodeSpec]) async throws(ForgeError) -> Bool {
     let agents = nodes.filter { $0.role.isAgent && $0.existing == nil }

@@ -4,9 +4,9 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Takes a node that was removed from the cluster file out of service, and keeps its disks. The
-/// agent is not marked gone, because Mesos would then reject the agent ID stored on those disks
-/// (`Master::reregisterSlave`), and Marathon would release the persistent volumes on them.
+/// A step that takes a node that has left the cluster file out of service, and keeps its disks. The
+/// agent is not marked gone, because Mesos would then reject the agent ID on those disks
+/// (`Master::reregisterSlave`), and Marathon would release their persistent volumes.
 struct RetireStep: Step {
   let agent: NodeName
 

@@ -7,22 +7,19 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Waits until every component is healthy on every node that the run covers. A run's exit code 0
-/// guarantees that this check passed.
+/// A step that waits until every component is healthy on every node that the run covers. A run's
+/// exit code 0 guarantees that it passed.
 struct HealthStep: Step {
-  /// These nodes are not checked, because they are agents that `--node` did not select or because
-  /// they stay powered off.
+  /// The agents that `--node` did not select, and the nodes that stay powered off.
   let excluded: Set<NodeName>
-  /// The VMs of these agents are marked as still needing a test task, which verifies after this
-  /// step that they can run tasks.
+  /// The agents whose VMs are marked as still needing a trial.
   var untested: Set<NodeName> = []
 
-  /// The polling interval is kept short, so that the run finishes soon after the last component
-  /// becomes healthy.
+  /// A short interval, so that the run finishes soon after the last component becomes healthy.
   private static let maxInterval = Duration.seconds(10)
   /// How often the failed services of one node are run again.
   private static let maxReruns = 3
-  /// The step's outcome lists at most this many failures of ignored checks.
+  /// The maximum number of failures of ignored checks in the outcome.
   private static let maximumShownFindings = 5
 
   /// The states that a healthy node disproves: an agent that Mesos has accepted is not gone.
@@ -51,9 +48,9 @@ struct HealthStep: Step {
         try await context.machines.updateMetadata(of: unrecorded) { metadata in
           metadata.pending.subtract([.installation, .blank])
           if untested.contains(metadata.node) { metadata.pending.insert(.trial) }
-          // A wipe is committed by incrementing the node's wipe counter (its generation). If the
-          // counter is not ahead of this VM's, any wipe was killed before its commit, so the VM is
-          // no longer marked for replacement.
+          // A wipe is committed by incrementing the node's generation. If that is not ahead of this
+          // VM's, any wipe was killed before its commit, so the VM's mark for replacement is
+          // removed.
           if let node = context.spec.node(metadata.node),
             metadata.generation >= context.blueprint.generation(node)
           {

@@ -7,7 +7,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Waits until the Mesos leader lists the agent as active, with resources.
+/// A step that waits until the Mesos leader lists the agent as active, with resources.
 struct JoinStep: Step {
   let agent: NodeSpec
 
@@ -26,9 +26,9 @@ struct JoinStep: Step {
     }
   }
 
-  /// Waits until the Mesos leader lists the agent's ID as active or deactivated, and returns the
-  /// agent's state. Querying only the agent is not enough, because an agent that was marked gone
-  /// also serves its state between its restarts.
+  /// Waits until the leader lists the agent's ID as active or deactivated, and returns its state.
+  /// Asking only the agent is not enough, because one that is marked gone also responds between
+  /// restarts.
   func registeredState(
     _ context: StepContext, advice: String = ""
   ) async throws(ForgeError) -> AgentStateReport {

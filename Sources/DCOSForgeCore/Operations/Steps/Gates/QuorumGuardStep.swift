@@ -5,8 +5,8 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Verifies that the other masters keep the quorum, immediately before one master loses its VM or
-/// its disks. The step waits for masters that are still starting.
+/// A step that verifies that the other masters keep the quorum, just before one loses its VM or
+/// disks. It waits for masters that are still starting.
 struct QuorumGuardStep: Step {
   let master: NodeSpec
 
@@ -47,8 +47,8 @@ struct QuorumGuardStep: Step {
     }
   }
 
-  /// Returns true if the masters may have formed a ZooKeeper ensemble. It also returns true if a
-  /// hypervisor is unreachable.
+  /// Returns whether the masters may have formed an ensemble, assuming so if a hypervisor is
+  /// unreachable.
   private func mayHaveFormedEnsemble(_ context: StepContext) async -> Bool {
     let blueprint = context.blueprint
     let hypervisors = context.forge.hypervisors

@@ -8,7 +8,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Verifies the ZooKeeper quorum. No agent is installed before this step has succeeded.
+/// A step that verifies the ZooKeeper quorum. No agent is installed before it has succeeded.
 struct QuorumStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let masters = context.spec.nodes(.master)

@@ -7,8 +7,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Lets one of several concurrent steps poll the masters on behalf of all of them, because a
-/// hundred concurrent polls would overload the masters.
+/// A poll of the masters that one step makes for all, because a hundred at once would overload
+/// them.
 struct SharedPoll {
   fileprivate var isPolling = false
   fileprivate var passed: Moment?
@@ -20,8 +20,7 @@ struct SharedPoll {
 }
 
 extension StepContext {
-  /// Waits until the other masters would keep the quorum without `master`. Returns at once if the
-  /// node is not a master, or is the only one.
+  /// Waits until the other masters, if any, would keep the quorum without `master`.
   func guardQuorum(without master: NodeSpec, before action: String) async throws(ForgeError) {
     let masters = spec.nodes(.master)
     guard master.role == .master, masters.count > 1 else { return }
@@ -34,7 +33,7 @@ extension StepContext {
     }
   }
 
-  /// Waits until the masters have a quorum. Returns at once if the node is not an agent.
+  /// Waits until the masters have a quorum, if the node is an agent.
   func guardAgent(_ agent: NodeSpec, before action: String) async throws(ForgeError) {
     guard agent.role.isAgent else { return }
     let began = now
@@ -51,9 +50,9 @@ extension StepContext {
     agentGuard.withLock { $0.passed = now }
   }
 
-  /// Polls the masters' health until `blocker` returns nil, and times out after `limits.quorum`.
-  /// The wait ends early for a lasting fault on one of the `awaiting` masters whose `components`
-  /// are unhealthy. A master that is about to be repaired or restarted is not among them.
+  /// Polls the masters' health until `blocker` returns nil. A lasting fault in the `components` of
+  /// an `awaiting` master ends the wait early, so `awaiting` omits a master that is about to be
+  /// repaired or restarted.
   func waitForMasters(
     failure: String, on subject: String, note: String, awaiting: @autoclosure () -> [NodeSpec],
     in components: [HealthComponent] = HealthComponent.quorum,

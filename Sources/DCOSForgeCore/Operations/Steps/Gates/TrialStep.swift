@@ -5,14 +5,14 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Runs a test task through Marathon on each new agent. An agent that fails stays marked as
-/// untested (`trial`) in its VM's metadata, so the next `up` tests it again.
+/// A step that runs a trial task on each new agent. An agent that fails stays marked in its VM's
+/// metadata, so the next `up` tests it again.
 struct TrialStep: Step {
   let agents: [NodeSpec]
   let health: HealthStep
 
-  /// If the Marathon test tasks take longer than this, the cluster's health check is repeated,
-  /// because a node failure may have caused the delay.
+  /// The length of a trial after which health is checked again, as a node failure may have delayed
+  /// it.
   private static let healthVerdictLifetime = Duration.seconds(45)
   private static let maximumShownAgents = 5
 

@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Runs `dcos_install.sh` for the node's role.
+/// A step that runs `dcos_install.sh` for the node's role.
 struct InstallStep: Step {
   let node: NodeSpec
   let installer: StepInput<SHA256Sum>
@@ -20,8 +20,7 @@ struct InstallStep: Step {
 }
 
 extension Installation {
-  /// Creates a node's installation settings, including the Mesos attribute `host` and the fault
-  /// domain of the node's hypervisor.
+  /// Creates a node's settings, with its hypervisor as the `host` attribute and the fault domain.
   init(of node: NodeSpec, installer: SHA256Sum, _ context: StepContext) {
     self = context.blueprint.installation(node, installer: installer)
     let host = node.existing == nil ? context.machines.placement[node.name] : node.name.description

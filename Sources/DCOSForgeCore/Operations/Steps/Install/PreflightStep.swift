@@ -3,7 +3,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Runs the preflight checks of DC/OS and of dcosforge, and reports each failure with its fix.
+/// A step that runs the preflight checks of DC/OS and of dcosforge.
 struct PreflightStep: Step {
   let node: NodeSpec
   let installer: StepInput<SHA256Sum>
@@ -33,7 +33,6 @@ struct PreflightStep: Step {
 }
 
 extension PreflightFinding {
-  /// Formats the finding as `check: detail → fix`.
   var line: String {
     (detail.isEmpty ? check : "\(check): \(detail)") + (fix.isEmpty ? "" : " → \(fix)")
   }

@@ -2,9 +2,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Unpacks the DC/OS packages next to `/opt/mesosphere`, so that `dcos_install.sh` only has to
-/// activate them. This step never fails a run, because `dcos_install.sh` downloads the packages
-/// itself if they are not already unpacked.
+/// A step that unpacks the DC/OS packages next to `/opt/mesosphere` for `dcos_install.sh` to
+/// activate. It never fails a run, because that script downloads them itself if necessary.
 struct StagePackagesStep: Step {
   let node: NodeSpec
 

@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Applies `ssh.authorized_keys` to a running VM.
+/// A step that applies `ssh.authorized_keys` to a running VM.
 struct AuthorizedKeysStep: Step {
   let node: NodeSpec
 

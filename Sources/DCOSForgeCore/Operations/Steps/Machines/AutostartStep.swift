@@ -4,7 +4,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Enables or disables libvirt's autostart for the cluster's VMs on a hypervisor.
+/// A step that enables or disables libvirt's autostart for the cluster's VMs on a hypervisor.
 struct AutostartStep: Step {
   let hypervisor: HypervisorSpec
 

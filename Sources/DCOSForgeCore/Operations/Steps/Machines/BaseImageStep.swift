@@ -3,8 +3,7 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Uploads the base image to the pool unless it is already there. The volume is named after the
-/// image's SHA-256.
+/// A step that uploads the base image to the pool, as a volume named after its SHA-256.
 struct BaseImageStep: Step {
   let hypervisor: HypervisorSpec
 

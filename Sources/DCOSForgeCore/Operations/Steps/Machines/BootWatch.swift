@@ -4,14 +4,12 @@ import ForgeModel
 import ForgePorts
 import ForgeRedaction
 
-/// Watches the console of a VM that is not yet reachable, to detect early that its boot has failed.
+/// A watch on the console of a VM that is not yet reachable, which detects a failed boot early.
 struct BootWatch {
-  /// This many console lines are read, which is enough to include the trace that follows the first
-  /// line of a kernel panic.
+  /// The number of console lines to read, which is enough for a kernel panic with its trace.
   static let lines = 200
   private static let interval = Duration.seconds(10)
-  /// The VM's state is read only once per this many console checks, because reading it requires
-  /// listing all VMs.
+  /// The number of console checks per reading of the VM's state, which requires listing all VMs.
   private static let checksPerListing = 6
 
   private let node: NodeSpec
@@ -28,7 +26,7 @@ struct BootWatch {
   }
 
   /// Returns an error if the VM has lost power, or if two consecutive checks find the console
-  /// stopped at a failure of the current boot. Returns nil otherwise.
+  /// stopped at a failure of the current boot.
   mutating func failure() async -> ForgeError? {
     guard node.existing == nil, context.now.since(lastCheck) >= Self.interval else { return nil }
     checkCount += 1
@@ -67,21 +65,18 @@ struct BootWatch {
       disposition: .final, code: .bootFailed)
   }
 
-  /// These console messages show that a VM has booted into emergency mode. They come from systemd
-  /// 219, later systemd versions and dracut, respectively.
+  /// The emergency mode messages of systemd 219, later systemd versions and dracut.
   private static let emergencyModeMessages = [
     "Welcome to emergency mode", "You are in emergency mode", "Entering emergency mode",
   ]
 
-  /// These messages show that a boot continued or that a new boot started. None of them appears in
-  /// the trace of a kernel panic.
+  /// The messages of a boot that continues or starts anew. None appears in a kernel panic's trace.
   private static let bootProgressMessages = [
     "SeaBIOS (version", "Linux version", "Rebooting in", "Reached target Basic System",
     "Reached target basic.target", "Switch Root", "Switching root", " login:",
   ]
 
-  /// Returns why the last boot in the console output failed, with the lines that show it. Returns
-  /// nil if that boot shows no failure.
+  /// Returns why the last boot in the console output failed, with the lines that show it.
   static func failure(in console: String) -> (cause: String, excerpt: String)? {
     let lines = console.split(separator: "\n")
     let last = lines.last ?? ""

@@ -2,8 +2,7 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// This step erases disks that belong to the cluster but are not attached to any VM, such as those
-/// kept from a removed node.
+/// A step that erases kept disks.
 struct DeleteDisksStep: Step {
   let hypervisor: HypervisorSpec
   let disks: [VolumeID]

@@ -4,7 +4,7 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Removes the cluster's VMs, volumes, pool and network from a hypervisor.
+/// A step that removes the cluster's VMs, volumes, pool and network from a hypervisor.
 struct DestroyStep: Step {
   let hypervisor: HypervisorSpec
   let losses: [Loss]

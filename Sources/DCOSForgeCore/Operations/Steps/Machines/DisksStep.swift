@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Formats and mounts a VM's data disks, and grows its file systems.
+/// A step that formats and mounts a VM's data disks, and grows its file systems.
 struct DisksStep: Step {
   let node: NodeSpec
 
@@ -23,7 +23,7 @@ struct DisksStep: Step {
     return .changed(detail)
   }
 
-  /// Sets up the disks on the node, and returns the node's description of what it did.
+  /// Sets up the disks, and returns the node's description of what it did.
   func setUp(
     _ metadata: VMMetadata, updatingAgent: Bool, _ context: StepContext
   ) async throws(ForgeError) -> String {

@@ -2,12 +2,11 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// Erases the old disks of the nodes that this run has wiped.
+/// A step that erases the old disks of the nodes that this run has wiped.
 struct EraseDisksStep: Step {
   let disks: [VolumeID]
-  /// The old disks of these wiped masters are erased only if the other masters have a quorum. The
-  /// list is empty if the run has already checked the cluster's health by then, as `wipe --rejoin`
-  /// does.
+  /// The wiped masters whose old disks are erased only if the others have a quorum. It is empty if
+  /// the run has checked the cluster's health by then, as `wipe --rejoin` does.
   let masters: [NodeSpec]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

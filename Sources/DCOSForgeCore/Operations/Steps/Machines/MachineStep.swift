@@ -6,14 +6,12 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Creates a node's VM, or starts the existing one.
+/// A step that creates a node's VM, or starts the existing one.
 struct MachineStep: Step {
   let node: NodeSpec
-  /// This is the stored metadata of a node whose VM is recreated from the disks that its earlier VM
-  /// left behind. It is nil for any other node.
+  /// The stored metadata of a node whose VM is recreated from its kept disks.
   var returning: VMMetadata?
-  /// This is the metadata of a node that gets a new system disk but keeps its data disks. It is nil
-  /// for any other node.
+  /// The metadata of a node that gets a new system disk but keeps its data disks.
   var reinstalling: VMMetadata?
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -50,8 +48,8 @@ struct MachineStep: Step {
     }
   }
 
-  /// Undefines a VM that is missing some of its disks, and keeps its remaining disks. Its snapshots
-  /// are deleted with the domain, because they cannot be reverted without the missing disks.
+  /// Undefines a VM that lacks some disks, and keeps the others. Its snapshots are deleted, because
+  /// they cannot be reverted without the missing disks.
   private func undefine(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
     let machines = context.machines
     guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }
@@ -63,8 +61,7 @@ struct MachineStep: Step {
     machines.inventory.invalidate(node.name)
   }
 
-  /// Throws if one of the domain's data volumes already exists, so that a used data disk is never
-  /// mistaken for a new one.
+  /// Throws if a data volume already exists, so that a used disk is never mistaken for a new one.
   private func refuseUnplannedDisks(of domain: DomainDefinition, _ context: StepContext)
     async throws(ForgeError)
   {
@@ -75,9 +72,8 @@ struct MachineStep: Step {
     }
   }
 
-  /// This error requests a new plan, because the disks left by the node's earlier VM are not those
-  /// that the current plan expected. This can happen because planning cannot list an inactive
-  /// storage pool.
+  /// A request for a new plan because the kept disks differ, which happens because planning cannot
+  /// list an inactive pool.
   private var keptDisksChangedError: ForgeError {
     var error = ForgeError.stalePlan("its kept disks differ from the plan", on: node.name)
     error.disposition = .replan
@@ -115,9 +111,8 @@ struct MachineStep: Step {
         + (disk.backing == blueprint.baseVolume.name ? "" : ", from the prepared layer"))
   }
 
-  /// Erases the cloud-init seed image from before the node's last wipe, if nothing else of that
-  /// earlier VM exists. A run that is killed before it defines the domain leaves such an image
-  /// behind.
+  /// Erases the previous generation's seed image if nothing else of that VM exists. A run that is
+  /// killed before it defines the domain leaves such an image behind.
   private func eraseOrphanedSeed(
     among names: Set<String>, _ context: StepContext
   ) async throws(ForgeError) {
@@ -180,7 +175,7 @@ struct MachineStep: Step {
     return .changed("started with a new system disk")
   }
 
-  /// Defines and starts a VM that uses the disks that the node's earlier VM left behind.
+  /// Defines and starts a VM over the node's kept disks.
   private func define(
     _ domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {

@@ -3,7 +3,7 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Ensures that the libvirt network exists, with a fixed address for each node.
+/// A step that ensures that the libvirt network exists, with a fixed address for each node.
 struct NetworkStep: Step {
   let hypervisor: HypervisorSpec
 

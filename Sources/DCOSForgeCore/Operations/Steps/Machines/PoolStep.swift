@@ -4,7 +4,7 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Ensures that the cluster's storage pool exists and is active.
+/// A step that ensures that the cluster's storage pool exists and is active.
 struct PoolStep: Step {
   let hypervisor: HypervisorSpec
 

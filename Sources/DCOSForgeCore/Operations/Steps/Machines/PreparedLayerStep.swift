@@ -6,25 +6,20 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Builds a backing image for the nodes' disks, with DC/OS's prerequisites installed and its
-/// packages unpacked.
-///
-/// A temporary VM with the node's name and address installs them. The VM is then cleaned for reuse,
-/// powered off and undefined, and its disk becomes the backing image. The VM's metadata marks it as
-/// temporary from the start, so after any interruption the next step or run replaces it with the
-/// node's real VM.
+/// A step that builds a prepared layer on a temporary VM with the node's name and address. The VM's
+/// metadata marks it as temporary from the start, so after any interruption the next step or run
+/// replaces it with the node's real VM.
 struct PreparedLayerStep: Step {
   let node: NodeSpec
   let isStaged: Bool
-  /// Each of these nodes has a temporary VM on which this run has installed the prerequisites, so
-  /// that its disk can become a backing image.
+  /// The nodes whose temporary VM has received the prerequisites in this run.
   let readyBuilders: Locked<Set<NodeName>>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     do throws(ForgeError) {
       let layer = context.blueprint.layer(node, staged: isStaged)
       // Only one attempt may use the temporary VM that `layer-builder` prepared, because a later
-      // attempt cannot know how far the earlier one got in turning its disk into a backing image.
+      // attempt cannot know how far the earlier one got in sealing the layer.
       let isReady = readyBuilders.withLock { $0.remove(node.name) != nil }
       if !isReady, let outcome = try await prepareBuilder(of: layer, context) { return outcome }
       guard context.id.kind == .layerBuilder else { return try await seal(layer, context) }
@@ -37,14 +32,13 @@ struct PreparedLayerStep: Step {
     }
   }
 
-  /// Creates the temporary VM whose disk becomes the layer (a shared backing image), installs the
-  /// prerequisites on it, and returns nil. If the layer must not be built, returns the step's
-  /// outcome instead.
+  /// Creates the temporary VM with the prerequisites and returns nil, or returns the step's outcome
+  /// if the layer must not be built.
   private func prepareBuilder(
     of layer: PreparedLayer, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome? {
     let machines = context.machines
-    // An earlier attempt may have succeeded despite reporting an error, and the image that it built
+    // An earlier attempt may have succeeded despite reporting an error, and the layer that it built
     // may already back other disks.
     if layer.isSealed(among: try await machines.volumes(on: try machines.hypervisor(of: node))) {
       return .unchanged("\(layer.disk.name) already exists")
@@ -56,8 +50,8 @@ struct PreparedLayerStep: Step {
     case .keep, .start, .restart, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
     }
     let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
-    // A disk still names this backing image, although the image or the `.sealed` file that marks it
-    // as complete was deleted. A rebuilt image would have different blocks and would corrupt that
+    // A disk still names this layer, although the layer or the `.sealed` file that marks it as
+    // complete was deleted. A rebuilt layer would have different blocks and would corrupt that
     // disk.
     if let disk = try await context.gate.overlays(of: volume(layer.disk.name, context)).first {
       return .unchanged(
@@ -92,8 +86,8 @@ struct PreparedLayerStep: Step {
     return .changed(layer.disk.name, warnings: warnings)
   }
 
-  /// Unpacks the DC/OS packages on the temporary VM, and returns any warnings. A failure is retried
-  /// once, because the backing image made from this VM is never rebuilt just to add the packages.
+  /// Unpacks the DC/OS packages, and returns any warnings. A failure is retried once, because a
+  /// layer is never rebuilt just to add the packages.
   private func stage(_ context: StepContext) async throws(ForgeError) -> [String] {
     var report = try await context.stagePackages(on: node)
     if report.state == .failed { report = try await context.stagePackages(on: node) }
@@ -101,9 +95,8 @@ struct PreparedLayerStep: Step {
       ? [] : ["the layer has no staged packages, so each node unpacks its own: \(report.detail)"]
   }
 
-  /// Deletes the volumes of a prepared layer (a shared backing image). The `.sealed` marker, which
-  /// declares the layer complete, is deleted first, so that no disk is created on top of a
-  /// partially deleted layer.
+  /// Deletes a layer, its `.sealed` marker first, so that no disk is created on a partly deleted
+  /// one.
   private func delete(_ disk: String, _ context: StepContext) async throws(ForgeError) {
     for name in PreparedLayer.volumes(of: disk).reversed() {
       try await context.gate.erase(volume(name, context))

@@ -7,23 +7,20 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Provides the operations on VMs and their volumes that several steps share.
+/// The operations on VMs and their volumes that several steps share.
 final class Provisioner: Sendable {
   typealias VM = (record: DomainRecord, metadata: VMMetadata)
 
-  /// Maps each node to the hypervisor on which its VM exists or will be created.
   let placement: Placement
   let inventory: HypervisorInventory
   private let blueprint: Blueprint
   private let context: ForgeContext
   private let connections: NodeConnections
   private let gate: LossGate
-  /// Maps each hypervisor's name to its capabilities and free resources.
   private let hosts: [String: HostFacts]
   private let seeds: CloudInit
   private let consoles = Locked<[NodeName: String]>([:])
-  /// A step is currently updating the metadata of each of these nodes. The set acts as a per-node
-  /// lock.
+  /// The nodes whose metadata a step is updating, which serves as a lock for each node.
   private let nodesBeingUpdated = Locked<Set<NodeName>>([])
 
   init(
@@ -46,8 +43,7 @@ final class Provisioner: Sendable {
     try context.hypervisors.named(placement[node.name])
   }
 
-  /// Lists the volumes in the cluster's pool without using a cache. The list is empty while the
-  /// pool is inactive.
+  /// Lists the volumes in the cluster's pool, uncached. An inactive pool has none.
   func volumes(on hypervisor: any Hypervisor) async throws(ForgeError) -> [String] {
     try await hypervisor.poolContents(uuid: identity.poolUUID)?.volumes ?? []
   }
@@ -56,15 +52,14 @@ final class Provisioner: Sendable {
     identity.domain(of: node, among: try await inventory.domains(of: node))
   }
 
-  /// Returns the VM of a node that had one during planning. Throws a stale-plan error if the VM is
-  /// gone.
+  /// Returns the VM of a node that had one during planning.
   func vm(of node: NodeSpec) async throws(ForgeError) -> VM {
     guard let own = try await findVM(of: node.name) else { throw .stalePlan(on: node.name) }
     return own
   }
 
-  /// Records the end of the VM's console log, so that output from earlier boots is not attributed
-  /// to the next one. Call this before starting a VM that is off and may have run before.
+  /// Records the end of the console log, so that earlier boots are not mistaken for the next one.
+  /// Call it before starting a VM that is off and may have run before.
   func recordConsoleBeforeStart(of node: NodeSpec, uuid: String, on hypervisor: any Hypervisor)
     async
   {
@@ -72,12 +67,10 @@ final class Provisioner: Sendable {
     consoles.withLock { $0[node.name] = console }
   }
 
-  /// Returns the console output of earlier boots, as recorded just before this run started the VM.
   func consoleBeforeStart(of node: NodeSpec) -> String? { consoles.withLock { $0[node.name] } }
 
   // MARK: creating
 
-  /// Returns the node's domain definition as the cluster file specifies it.
   func definition(of node: NodeSpec) async throws(ForgeError) -> DomainDefinition {
     let name = placement[node.name]
     guard let host = blueprint.wanted.spec.hypervisors.first(where: { $0.name == name }) else {
@@ -95,9 +88,9 @@ final class Provisioner: Sendable {
     return domain
   }
 
-  /// Creates a VM on a new disk and starts it. The domain is defined before the disk is created,
-  /// and its metadata records that the disk is new. A killed run therefore never leaves a new disk
-  /// without a domain, where it would have to be treated as the leftover of an earlier VM.
+  /// Creates a VM on a new disk and starts it. The domain, whose metadata records that the disk is
+  /// new, is defined first, so that a killed run never leaves a new disk that would count as a kept
+  /// disk.
   func create(
     _ domain: DomainDefinition, disk: VolumeDefinition, for node: NodeSpec,
     progress: (String) -> Void
@@ -135,8 +128,7 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Grows the disks of a VM that is off, and creates newly added data disks. A data disk that the
-  /// VM already had is never recreated.
+  /// Grows the disks of a VM that is off, and creates added data disks, but never one that it had.
   func growDisks(
     of domain: DomainDefinition, for node: NodeSpec, from old: VMMetadata?
   ) async throws(ForgeError) {
@@ -181,8 +173,7 @@ final class Provisioner: Sendable {
       volume, in: identity.poolName, from: content, progress: progress)
   }
 
-  /// Applies `change` to the ownership metadata of the nodes' VMs, and writes only the metadata
-  /// that changed.
+  /// Applies `change` to the metadata of the nodes' VMs, and writes only what changed.
   func updateMetadata(
     of nodes: [NodeSpec], _ change: (inout VMMetadata) -> Void
   ) async throws(ForgeError) {
@@ -207,8 +198,7 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Stores a copy of a VM's metadata in the pool next to its disks, so that the metadata survives
-  /// if the domain is undefined.
+  /// Copies a VM's metadata to the pool, so that it survives if the domain is undefined.
   func storeMetadata(of vm: VM) async throws(ForgeError) {
     try await storeMetadata(vm.metadata, on: vm.record.hypervisor)
   }
@@ -233,8 +223,8 @@ final class Provisioner: Sendable {
 
   // MARK: deleting
 
-  /// Undefines a VM that is off, after saving in the pool the facts about its disks that only its
-  /// metadata contains.
+  /// Undefines a VM that is off, after saving in the pool what only its metadata knows of its
+  /// disks.
   func undefineKeepingDisks(_ vm: VM) async throws(ForgeError) {
     let host = vm.record.hypervisor
     try await recordDataPools(of: vm.metadata, on: host)
@@ -247,8 +237,7 @@ final class Provisioner: Sendable {
     try await gate.undefine(vm.record)
   }
 
-  /// Records which other pools contain the VM's data disks, so that later runs can find those
-  /// disks.
+  /// Records which other pools have the VM's data disks, so that later runs can find them.
   func recordDataPools(of metadata: VMMetadata, on host: String) async throws(ForgeError) {
     for pool in Set(metadata.dataDisks.compactMap(\.pool)).sorted() where pool != identity.poolName
     {
@@ -269,12 +258,10 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Erases the given disks, together with the seed image and console logs of each system disk
-  /// among them. `vm` is the VM to which the disks are attached, or nil if they are not attached to
-  /// any.
+  /// Erases disks, with the seed image and console logs of each system disk. `vm` is nil for kept
+  /// disks.
   func erase(_ disks: [VolumeID], of vm: VM?) async throws(ForgeError) {
-    // The pool is redefined here, because a plan that erases unattached disks may have no `pool`
-    // step.
+    // The pool is redefined here, because a plan that erases kept disks may have no `pool` step.
     for host in Set(disks.map(\.hypervisor)).sorted() where vm == nil {
       try await context.hypervisors.named(host).redefinePool(as: host, of: identity)
     }
@@ -305,8 +292,7 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Deletes a VM that never completed its first boot, and any incomplete prepared layer (backing
-  /// image) that the VM was building.
+  /// Deletes a VM that never completed its first boot, and any unsealed layer that it was building.
   func deleteUnfinished(_ record: DomainRecord, of node: NodeSpec) async throws(ForgeError) {
     guard let metadata = record.metadata else { throw .stalePlan(on: node.name) }
     let hypervisor = try context.hypervisors.named(record.hypervisor)
@@ -333,9 +319,8 @@ final class Provisioner: Sendable {
 }
 
 extension VMMetadata {
-  /// Returns true if this VM metadata differs enough from `old` that its backup copy in the storage
-  /// pool must be rewritten. Clearing the pending state `disks` counts, because that completes a
-  /// resize.
+  /// Returns whether the copy in the pool must be rewritten. Clearing the pending state `disks`
+  /// counts, because that completes a resize.
   fileprivate func requiresNewStoredCopy(_ old: VMMetadata) -> Bool {
     let toggledStates = pending.symmetricDifference(old.pending)
     let clearedStates = old.pending.subtracting(pending)
@@ -361,7 +346,7 @@ extension ForgeError {
       disposition: .final)
   }
 
-  /// Returns the error for a VM or disk whose state has changed since the plan was created.
+  /// Returns the error for a VM or disk that has changed since planning.
   static func stalePlan(
     _ summary: String = "the VM changed after planning", on node: NodeName
   ) -> ForgeError {

@@ -7,25 +7,23 @@ import ForgePorts
 import ForgeRedaction
 import ForgeSupport
 
-/// Waits for an SSH login with the expected host key and for cloud-init to finish.
+/// A step that waits for an SSH login with the expected host key, and for cloud-init to finish.
 struct ReachableStep: Step {
   let node: NodeSpec
-  /// This is true if the plan has no steps that run on the node, because the VM's metadata says
-  /// that the node is installed. This step then verifies that assumption.
+  /// Whether the plan trusts the VM's metadata that the node is installed, which this step
+  /// verifies.
   var isAssumedInstalled = false
 
   private static let loginInterval = PollInterval.backoff(
     from: .milliseconds(250), upTo: .seconds(2))
-  /// This is the timeout for reaching an existing machine (a node that is not one of dcosforge's
-  /// VMs). It is shorter than a VM's, because such a machine does not need to boot.
+  /// A timeout shorter than a VM's, because an existing machine does not need to boot.
   private static let existingMachineTimeout = Duration.seconds(60)
-  /// The wait for an SSH login ends this long before the step's deadline, which leaves time to read
-  /// the VM's console.
+  /// The time before the step's deadline that is reserved for reading the VM's console.
   private static let consoleReadReserve = Duration.seconds(2)
-  /// This is how long to wait for Docker, which may start later than sshd and cloud-init. On an
-  /// emulated node, the delay is about a minute.
+  /// The wait for Docker, which starts about a minute after sshd and cloud-init on an emulated
+  /// node.
   private static let dockerTimeout = Duration.seconds(120)
-  /// This is how long to wait for nginx to listen after Docker reports its container as running.
+  /// The wait for nginx to listen after Docker reports its container as running.
   private static let nginxTimeout = Duration.seconds(10)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -46,8 +44,8 @@ struct ReachableStep: Step {
         .step, "differs from the cluster file", on: node.name.description, observed: difference,
         next: [.run("up", to: "apply the changes")], disposition: .replan)
     }
-    // For an existing machine (not one of dcosforge's VMs), the run is planned again, because such
-    // a machine may be changed only by a plan that has inspected it.
+    // For an existing machine, the run is planned again, because such a machine may be changed only
+    // by a plan that has inspected it.
     guard node.existing == nil else {
       throw ForgeError(
         .unreachable, "became reachable after planning", on: node.name.description,
@@ -78,8 +76,8 @@ struct ReachableStep: Step {
       ?? context.blueprint.unplannedSetting(facts, metadata: vm.metadata)
   }
 
-  /// Reads a node's state after it has booted. On the bootstrap node it waits for Docker and nginx,
-  /// because only then does the report show whether the install files are served.
+  /// Reads a booted node's facts. On the bootstrap node it waits for Docker and nginx, because only
+  /// then do the facts show whether the install files are served.
   private func factsAfterBoot(_ context: StepContext) async throws(ForgeError) -> FactsReport {
     let request = context.blueprint.factsRequest(node)
     let limit = context.now.advanced(
@@ -110,8 +108,7 @@ struct ReachableStep: Step {
     }
   }
 
-  /// Logs in, waits for cloud-init and calls `then`. The whole sequence is repeated after a
-  /// transient error.
+  /// Logs in, waits for cloud-init and calls `then`, repeating all of it after a transient error.
   func waitForBoot(
     _ context: StepContext, then: () async throws(ForgeError) -> Void = {}
   ) async throws(ForgeError) -> CloudInitReport {

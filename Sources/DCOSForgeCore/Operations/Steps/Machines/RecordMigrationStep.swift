@@ -2,11 +2,10 @@ import ForgeClusterAccess
 import ForgeModel
 import ForgePlanning
 
-/// Stores a migrated VM's metadata next to its disks, and marks the disk copies on its former
-/// hypervisors as superseded.
+/// A step that stores a migrated VM's metadata, and marks its old disk copies as superseded.
 struct RecordMigrationStep: Step {
   let node: NodeSpec
-  /// These hypervisors have the outdated copies of the VM's disks.
+  /// The hypervisors with outdated copies of the VM's disks.
   let hosts: [String]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

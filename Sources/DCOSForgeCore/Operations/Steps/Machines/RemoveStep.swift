@@ -6,7 +6,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Removes a node's VM, and keeps its disks unless the plan lists them in `disks`. A wipe takes
+/// A step that removes a node's VM, and keeps its disks unless they are in `disks`. A wipe takes
 /// hold of the node here, once the VM is off. The domain is undefined last, because its metadata
 /// tells a later run that the removal is unfinished.
 struct RemoveStep: Step {

@@ -2,8 +2,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Applies `network.resolvers` to the network configuration of a running VM. DC/OS's own resolver
-/// settings are changed separately, by an upgrade.
+/// A step that applies `network.resolvers` to a running VM. DC/OS's own resolvers change only with
+/// an upgrade.
 struct ResolversStep: Step {
   let node: NodeSpec
 

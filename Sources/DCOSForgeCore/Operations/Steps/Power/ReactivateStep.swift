@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Reactivates an agent that was drained for a restart, so that it receives tasks again.
+/// A step that reactivates an agent that was drained for a restart.
 struct ReactivateStep: Step {
   let agent: NodeSpec
 
@@ -20,7 +20,6 @@ struct ReactivateStep: Step {
     return .changed("reactivated")
   }
 
-  /// Waits until the agent has registered with Mesos, and then reactivates it.
   func reactivate(_ context: StepContext) async throws(ForgeError) {
     // The agent's ID may still change until the agent has registered.
     _ = try await JoinStep(agent: agent).registeredState(context)

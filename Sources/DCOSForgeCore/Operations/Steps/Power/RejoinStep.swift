@@ -3,12 +3,11 @@ import ForgeHealth
 import ForgeModel
 import ForgePlanning
 
-/// Waits until a node that was rebooted is back in the cluster.
+/// A step that waits until a rebooted node is back in the cluster.
 struct RejoinStep: Step {
   let node: NodeSpec
 
-  /// These components must be healthy again on a restarted master before the next master is
-  /// restarted.
+  /// The components that must be healthy on a restarted master before the next one is restarted.
   private static let services = HealthComponent.quorum + [.mesosDNS, .marathon, .otherUnits]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -6,8 +6,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Reboots a node of a running cluster through its hypervisor, and waits until the node has
-/// rejoined the cluster.
+/// A step that reboots a node through its hypervisor, and waits until it has rejoined the cluster.
 struct RestartStep: Step {
   let node: NodeSpec
   let appliesChanges: Bool

@@ -5,15 +5,14 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Creates, reverts to or deletes the libvirt snapshot of each VM in a cluster snapshot.
+/// A step that creates, reverts to or deletes the libvirt snapshot of each VM.
 struct SnapshotStep: Step {
   let action: SnapshotAction
-  /// This is the snapshot's name in libvirt.
+  /// The snapshot's name in libvirt.
   let name: String
   let losses: [Loss]
 
-  /// At most this many libvirt calls run concurrently, because the time that a call spends queued
-  /// counts toward its timeout.
+  /// The limit on concurrent libvirt calls, whose time in the queue counts toward their timeout.
   private static let atOnce = 16
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -5,11 +5,10 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Starts or resumes an existing VM, with its network link up.
+/// A step that starts or resumes an existing VM, with its network link up.
 struct StartStep: Step {
   let node: NodeSpec
-  /// If this is true, the VM is resized to match the cluster file. A running VM is shut down first
-  /// if it needs resizing.
+  /// Whether to resize the VM to match the cluster file, which shuts a running VM down first.
   let appliesChanges: Bool
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -63,9 +62,8 @@ struct StartStep: Step {
     }
   }
 
-  /// Rewrites a failure to resume a saved VM so that it advises discarding the saved state. Any
-  /// unrecognized hypervisor error qualifies, because QEMU has many messages for a state that it
-  /// cannot load.
+  /// Adds the remedy of discarding the saved state to any unrecognized hypervisor error, because
+  /// QEMU has many messages for a state that it cannot load.
   private func advisingDiscard(after error: ForgeError) -> ForgeError {
     guard error.category == .hypervisor, error.disposition != .retry, error.next.isEmpty,
       KnownFaults.of(error) == nil

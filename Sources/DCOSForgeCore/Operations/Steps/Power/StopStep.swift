@@ -5,16 +5,15 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Shuts a VM down and waits until it is off. The wait continues after the first Ctrl-C.
+/// A step that shuts a VM down and waits until it is off, even after the first Ctrl-C.
 struct StopStep: Step {
   let node: NodeSpec
   let mode: StopMode
-  /// If this is true, even a VM in its first boot is shut down cleanly, because cutting the power
-  /// would corrupt a boot that must continue afterward.
+  /// Whether even a VM in its first boot is shut down cleanly, because that boot must continue and
+  /// a power cut would corrupt it.
   var isRestart = false
 
-  /// The shutdown request is repeated at this interval, because a guest that is still booting
-  /// misses the ACPI power button event.
+  /// The interval between shutdown requests, because a booting guest misses the ACPI power button.
   private static let repeatInterval = Duration.seconds(30)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -50,7 +49,7 @@ struct StopStep: Step {
       "powered off" + (mode == .immediate ? "" : " after \(LimitSpec.powerOff.brief)"))
   }
 
-  /// Requests a shutdown, and returns true if the VM is off within `LimitSpec.powerOff`.
+  /// Requests a shutdown, and returns whether the VM is off in time.
   private func shutDown(_ vm: DomainRecord, _ context: StepContext) async throws(ForgeError) -> Bool
   {
     try await context.gate.shutDown(vm)

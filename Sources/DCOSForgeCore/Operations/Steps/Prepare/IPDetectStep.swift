@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Runs ip-detect as DC/OS does, and fails unless it prints the node's address.
+/// A step that runs ip-detect as DC/OS does, and fails unless it prints the node's address.
 struct IPDetectStep: Step {
   let node: NodeSpec
 

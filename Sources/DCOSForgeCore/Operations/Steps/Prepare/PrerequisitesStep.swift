@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Installs Docker and the packages and settings that DC/OS requires.
+/// A step that installs Docker and the packages and settings that DC/OS requires.
 struct PrerequisitesStep: Step {
   let node: NodeSpec
 

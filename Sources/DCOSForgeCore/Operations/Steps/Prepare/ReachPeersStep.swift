@@ -3,7 +3,8 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Verifies that a node can reach its peers on other hypervisors, including with full-size packets.
+/// A step that verifies that a node reaches its peers on other hypervisors, also with large
+/// packets.
 struct ReachPeersStep: Step {
   let node: NodeSpec
 

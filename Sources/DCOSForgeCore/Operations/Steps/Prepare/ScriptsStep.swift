@@ -3,7 +3,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeRedaction
 
-/// Runs the operator's scripts for one phase, and stops at the first failure.
+/// A step that runs the operator's scripts for one phase, up to the first failure.
 struct ScriptsStep: Step {
   let node: NodeSpec
   let phase: ScriptSpec.Phase

@@ -4,7 +4,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Configures time synchronization and waits until the kernel reports the clock as synchronized.
+/// A step that configures time synchronization, and waits until the kernel confirms it.
 struct TimeStep: Step {
   let node: NodeSpec
 

@@ -4,18 +4,17 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Keeps a Mesos agent's ID and reservations in a pool volume while the agent has no system disk. A
-/// data disk is not suitable for this, because it may be full and tasks can write to it.
+/// A Mesos agent's ID and reservations, kept in a pool volume while the agent has no system disk. A
+/// data disk would not do, because it may be full and tasks can write to it.
 struct AgentCheckpoint {
   private let agent: NodeSpec
   private let context: StepContext
   private let volume: VolumeID
 
-  /// A saved Mesos agent checkpoint may have at most this many bytes. The limit is generous,
-  /// because a checkpoint without executors takes only a few KiB.
+  /// A generous limit in bytes. A checkpoint without executors takes only a few KiB.
   private static let sizeLimit = 16 << 20
-  /// The volume starts with this zeroed header, because libvirt guesses a volume's format from its
-  /// first bytes, which a node must not be able to control.
+  /// A zeroed header, because libvirt guesses a volume's format from its first bytes, which a node
+  /// must not control.
   private static let header = [UInt8](repeating: 0, count: 512)
 
   init(_ agent: NodeSpec, _ context: StepContext) {
@@ -26,8 +25,7 @@ struct AgentCheckpoint {
       on: context.machines.placement[agent.name])
   }
 
-  /// Saves the Mesos agent's checkpoint (its ID and reservations) in the storage pool. The agent
-  /// cannot start on this system disk again until ``resumeAgent()`` is called.
+  /// Saves the checkpoint. The agent cannot start on this system disk until ``resumeAgent()``.
   func save() async throws(ForgeError) {
     _ = try await run(.saveAgent(agent.role), "saving the checkpoint")
     let archive = try await context.connections.with(agent) {
@@ -38,8 +36,7 @@ struct AgentCheckpoint {
     try await context.machines.upload(Self.header + archive, as: volume.name, on: volume.hypervisor)
   }
 
-  /// Restores the saved Mesos agent checkpoint (its ID and reservations) on the node, and returns
-  /// the node's description of what it did.
+  /// Restores the checkpoint, and returns the node's description of what it did.
   func restore(_ metadata: VMMetadata) async throws(ForgeError) -> String {
     let hypervisor = try context.machines.hypervisor(of: agent)
     if try await !hypervisor.volumes([volume.name], in: volume.pool).isEmpty {

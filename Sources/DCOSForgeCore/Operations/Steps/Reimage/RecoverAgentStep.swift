@@ -4,12 +4,10 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// Completes `wipe --keep-data-disks` on an agent, once the agent is active again and has its
-/// persistent volumes.
+/// A step that completes `wipe --keep-data-disks` once the agent is active and has its volumes.
 struct RecoverAgentStep: Step {
   let agent: NodeSpec
-  /// These are the IDs of the persistent volumes that the agent had before `wipe --keep-data-disks`
-  /// replaced its system disk.
+  /// The IDs of the persistent volumes that the agent had before.
   let volumes: Set<String>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -6,10 +6,9 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Saves an agent's Mesos checkpoint, shuts its VM down and erases its system disk, for `wipe
-/// --keep-data-disks`. The step's first metadata update is the commit point. The node's generation
-/// (its wipe counter) does not change, so that no release of dcosforge mistakes this for a wipe of
-/// all disks.
+/// A step of `wipe --keep-data-disks` that saves an agent's checkpoint and erases its system disk.
+/// Its first metadata update is the commit point. The generation does not change, so that no
+/// release of dcosforge mistakes this for a wipe of all disks.
 struct ReimageStep: Step {
   let agent: NodeSpec
   let savesCheckpoint: Bool

@@ -2,8 +2,7 @@ import ForgeDCOS
 import ForgeModel
 import ForgePlanning
 
-/// Cancels the replacement of an agent's system disk before that disk has been erased, and starts
-/// the agent again.
+/// A step that cancels a reimage before the system disk is erased, and starts the agent again.
 struct ResumeAgentStep: Step {
   let agent: NodeSpec
 

@@ -5,13 +5,12 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Copies a surviving replica of Mesos's replicated log to masters that have lost theirs.
+/// A step that copies a surviving replica of Mesos's replicated log to masters that lost theirs.
 struct CopyReplicatedLogStep: Step {
-  /// This is the largest replicated log that is copied, in bytes. For comparison, a Mesos registry
-  /// of 10,000 agents takes about 10 MB.
+  /// The largest log to copy, in bytes. A Mesos registry of 10,000 agents takes about 10 MB.
   private static let sizeLimit = 512 << 20
 
-  /// The first master has the surviving replica, and the other masters receive a copy of it.
+  /// The master with the surviving replica, followed by those that receive a copy.
   let masters: [NodeSpec]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -33,8 +32,7 @@ struct CopyReplicatedLogStep: Step {
   }
 }
 
-/// Resets a Mesos agent so that it registers with a new ID. The node refuses the reset if it is
-/// running a task.
+/// A step that makes an agent register with a new ID. The node refuses while it runs a task.
 struct ResetAgentStep: Step {
   let agent: NodeSpec
 

@@ -3,8 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Replaces ZooKeeper's partially written epoch files, and keeps its snapshots and transaction
-/// logs.
+/// A step that replaces ZooKeeper's partly written epoch files, and keeps its snapshots and logs.
 struct RepairEpochStep: Step {
   let master: NodeSpec
 
@@ -14,8 +13,8 @@ struct RepairEpochStep: Step {
 }
 
 extension StepContext {
-  /// Repairs a master's ZooKeeper, and returns a description of what was done. It waits until
-  /// ZooKeeper runs, so that the next round of `repair` does not consider the server broken.
+  /// Repairs a master's ZooKeeper, and returns what was done. It waits until ZooKeeper runs, so
+  /// that the next round of `repair` does not consider it broken.
   func repairZooKeeper(_ repair: ZooKeeperRepair, on master: NodeSpec) async throws(ForgeError)
     -> String
   {

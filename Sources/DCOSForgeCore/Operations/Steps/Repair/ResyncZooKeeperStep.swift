@@ -5,16 +5,15 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Moves a master's ZooKeeper data aside while the other masters have a quorum, so that the master
+/// A step that moves a master's ZooKeeper data aside while the others have a quorum, so that it
 /// resynchronizes from them.
 struct ResyncZooKeeperStep: Step {
   let master: NodeSpec
-  /// This is true if the step waits for the other masters' ZooKeeper quorum. It is false if they
-  /// cannot form one without this master.
+  /// Whether to wait for the other masters' quorum. It is false if they need this master to form
+  /// one.
   let awaitsQuorum: Bool
 
-  /// An intact ZooKeeper responds within this time after Exhibitor leaves its initial "latent"
-  /// state and starts it.
+  /// The time in which an intact ZooKeeper responds after Exhibitor leaves its "latent" state.
   private static let loadTime = Duration.seconds(20)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

@@ -5,8 +5,8 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Steps a node's clock to its time source. A time server that has no source of its own is set to
-/// the workstation's time.
+/// A step that sets a node's clock to its time source, or a time server without one to the
+/// workstation's time.
 struct StepClockStep: Step {
   let node: NodeSpec
 

@@ -6,8 +6,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// After a majority of masters is lost, stops the surviving masters and downloads the data of the
-/// one with the newest intact ZooKeeper state.
+/// A step that stops the survivors of a lost majority of masters, and downloads the data of the one
+/// with the newest intact ZooKeeper state.
 struct SaveSurvivorStep: Step {
   let survivors: [NodeSpec]
 
@@ -50,9 +50,7 @@ struct SaveSurvivorStep: Step {
   }
 }
 
-/// Blocks or unblocks a new master's databases while lost masters are recovered from a surviving
-/// master's data. Depending on `part`, the step either keeps the databases from starting or marks
-/// the recovery as finished on that master.
+/// A step that keeps a new master's databases from starting during a rebuild, or ends the rebuild.
 struct RebuildStateStep: Step {
   let master: NodeSpec
   let part: RestoreRequest.Part
@@ -63,8 +61,8 @@ struct RebuildStateStep: Step {
   }
 }
 
-/// Forces the run to be planned again, in place of creating a master. It is used when the plan
-/// could not list the master's pool, whose contents decide whether a majority of masters is lost.
+/// A step that forces a new plan instead of creating a master whose pool could not be listed. The
+/// pool's contents decide whether a majority of masters is lost.
 struct ReplanStep: Step {
   let master: NodeSpec
 

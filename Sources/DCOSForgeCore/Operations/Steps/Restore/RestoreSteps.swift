@@ -6,9 +6,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// Stops a master's services and replaces their data with the backup that ``StageBackupStep``
-/// unpacked there. The services stay stopped, even across a reboot, until ``ResumeServicesStep``
-/// runs.
+/// A step that replaces a master's data with the staged backup. The services stay stopped, even
+/// across a reboot, until ``ResumeServicesStep`` runs.
 struct ReplaceDataStep: Step {
   let master: NodeSpec
 
@@ -17,10 +16,10 @@ struct ReplaceDataStep: Step {
   }
 }
 
-/// Starts a master's services, once every master has the data of the backup.
+/// A step that starts a master's services, once every master has the backup's data.
 struct ResumeServicesStep: Step {
   let master: NodeSpec
-  /// This lists what the restored schedulers destroy or interrupt on the agents when they start.
+  /// What the restored schedulers destroy or interrupt on the agents when they start.
   let losses: [Loss]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -30,8 +29,7 @@ struct ResumeServicesStep: Step {
   }
 }
 
-/// Loads the IAM database or etcd's v2 keys through one master, from which the database replicates
-/// them to the others.
+/// A step that loads the IAM database or etcd's v2 keys through one master, which replicates them.
 struct LoadDatabaseStep: Step {
   let part: RestoreRequest.Part
 
@@ -49,7 +47,7 @@ struct LoadDatabaseStep: Step {
   }
 }
 
-/// Sets the backup's quotas, weights and maintenance schedule through Mesos's operator API.
+/// A step that sets the backup's quotas, weights and maintenance schedule in Mesos.
 struct RestoreMesosStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let saved = context.restoration.backup.settings
@@ -72,8 +70,7 @@ struct RestoreMesosStep: Step {
   }
 }
 
-/// Restarts the services that would otherwise keep using the replaced data: Bouncer, Admin Router
-/// and Calico.
+/// A step that restarts Bouncer, Admin Router and Calico, which would keep using the replaced data.
 struct RestartClientsStep: Step {
   let node: NodeSpec
 
@@ -91,8 +88,7 @@ extension StepContext {
     }
   }
 
-  /// Runs one phase of restoring a backup on a node. Returns text to append to the step's result
-  /// message: any note that the node printed, and the path to which its previous data was moved.
+  /// Runs one part of a restore on a node, and returns text to append to the step's result.
   func restore(_ part: RestoreRequest.Part, on node: NodeSpec) async throws(ForgeError) -> String {
     let report = try await report(of: part, on: node)
     return (report.note.isEmpty ? "" : ": \(report.note)")

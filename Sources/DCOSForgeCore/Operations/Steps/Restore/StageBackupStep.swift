@@ -4,8 +4,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Uploads the backup to a master and unpacks it next to the live data, without stopping any
-/// service.
+/// A step that unpacks the backup next to a master's live data, without stopping any service.
 struct StageBackupStep: Step {
   let master: NodeSpec
   var replacesOverlay = false
@@ -23,8 +22,8 @@ struct StageBackupStep: Step {
     return .changed("unpacked \(backup.unpackedSize.rounded)")
   }
 
-  /// Verifies that dcosforge can query the ZooKeeper quorum's state on this master, because
-  /// restoring the backup cannot finish without that. ZooKeeper itself may be down.
+  /// Verifies that the quorum can be queried on this master, which the restore needs in order to
+  /// finish. ZooKeeper itself may be down.
   private func checkQuorumScript(_ context: StepContext) async throws(ForgeError) {
     let round = await context.connections.readQuorum(context.spec.nodes(.master), on: [master])
     if let failure = round.failures.first {

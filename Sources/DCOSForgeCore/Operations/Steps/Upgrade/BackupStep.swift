@@ -10,8 +10,7 @@ import ForgeState
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Copies the data that an upgrade could lose to the workstation's state directory, from every
-/// node.
+/// A step that copies what an upgrade could lose from every node to the state directory.
 struct BackupStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let members = context.spec.members
@@ -34,8 +33,7 @@ struct BackupStep: Step {
         + (missing.isEmpty ? "" : "; without \(missing)"))
   }
 
-  /// Creates a timestamped backup directory and returns its path. Returns nil in a simulation,
-  /// which writes no files.
+  /// Creates a timestamped backup directory. Returns nil in a simulation, which writes no files.
   static func createDirectory(_ forge: ForgeContext) throws(ForgeError) -> String? {
     guard let backups = forge.backups else { return nil }
     let now = Date(timeIntervalSince1970: Double(forge.clock.wallMilliseconds) / 1000)

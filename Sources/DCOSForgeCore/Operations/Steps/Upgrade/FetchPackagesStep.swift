@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Downloads the packages of an upgrade to a node while DC/OS keeps running.
+/// A step that downloads an upgrade's packages to a node while DC/OS keeps running.
 struct FetchPackagesStep: Step {
   let node: NodeSpec
   let upgrade: NodeUpgrade

@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Runs the phases of a DC/OS upgrade that are the same on masters and agents.
+/// The phases of a DC/OS upgrade that are the same on masters and agents.
 struct NodeUpgrade: Sendable {
   let scripts: StepInput<[UpgradeScript]>
 

@@ -6,11 +6,10 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Upgrades an agent, and verifies that it recovers with the same ID and the same tasks.
+/// A step that upgrades an agent, and verifies that it recovers with the same ID and tasks.
 struct UpgradeAgentStep: Step {
   let agent: NodeSpec
-  /// This is true if the agent is in the first batch of agents that the run upgrades. That batch
-  /// waits for the masters to be healthy, and later batches wait only for the preceding batch.
+  /// Whether the agent is in the first batch, which alone waits for the masters to be healthy.
   let isFirstBatch: Bool
   let upgrade: NodeUpgrade
 
@@ -52,8 +51,6 @@ struct UpgradeAgentStep: Step {
     ) { $0.isHealthy ? nil : $0.summary }
   }
 
-  /// Drains the agent, which stops its tasks. The agent receives no new tasks until it is
-  /// reactivated.
   private func drain(_ context: StepContext) async throws(ForgeError) {
     context.progress("draining; the agent is deactivated until its upgrade is complete")
     // The upgrade is recorded before the drain, so that a later run reactivates the agent even if
@@ -62,9 +59,8 @@ struct UpgradeAgentStep: Step {
     try await AgentMaintenance(agent: agent).drain(context)
   }
 
-  /// Stores the agent's ID and tasks on the node, and returns the stored values. An agent whose
-  /// upgrade was interrupted may be down. In that case, the values that the earlier run stored are
-  /// used.
+  /// Stores the agent's ID and tasks on the node, and returns them. An agent whose upgrade was
+  /// interrupted may be down, in which case the earlier run's values are used.
   private func recordTasks(
     _ state: AgentStateReport?, _ context: StepContext
   ) async throws(ForgeError) -> AgentStateReport {
@@ -79,8 +75,8 @@ struct UpgradeAgentStep: Step {
     return before
   }
 
-  /// Waits until the agent has recovered its ID and tasks, and returns a summary of the tasks. A
-  /// lost ID or task fails only the current run. The next run accepts the agent as it is.
+  /// Waits until the agent has recovered its ID and tasks, and summarizes the tasks. A loss fails
+  /// only the current run, and the next run accepts the agent as it is.
   private func waitForRecovery(
     of before: AgentStateReport, _ context: StepContext
   ) async throws(ForgeError) -> String {
@@ -112,8 +108,8 @@ struct UpgradeAgentStep: Step {
       note: "no further agent was changed", disposition: .final, code: .tasksLost)
   }
 
-  /// Returns true if the Mesos leader lists the agent as deactivated. If the leader's view of the
-  /// agent is unavailable, returns whether this run drains agents.
+  /// Returns whether the agent is deactivated or, if the leader cannot tell, whether this run
+  /// drains.
   private func mayBeDeactivated(_ context: StepContext) async -> Bool {
     guard context.spec.dcos.version.drainsAgents else { return false }
     for master in context.spec.nodes(.master) where !context.forge.stop.isRaised {

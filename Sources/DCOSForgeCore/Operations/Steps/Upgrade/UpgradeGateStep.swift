@@ -6,11 +6,11 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Verifies that an upgrade may start: the cluster is healthy, Marathon has no deployment in
-/// progress, and no agent is deactivated or missing from the cluster file.
+/// A step that verifies that an upgrade may start: the cluster is healthy, Marathon is not
+/// deploying, and no agent is deactivated or missing from the cluster file.
 struct UpgradeGateStep: Step {
   let leaving: Set<IPv4Address>
-  /// The health check skips these agents, because only this upgrade can make them healthy.
+  /// The agents that the health check skips, because only this upgrade can make them healthy.
   let excused: Set<IPv4Address>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
@@ -67,8 +67,7 @@ struct UpgradeGateStep: Step {
     }
   }
 
-  /// Returns a node that was unreachable during planning and turns out to be in the middle of the
-  /// same upgrade, or nil if there is none.
+  /// Returns a node that was unreachable during planning and is in the middle of the same upgrade.
   private func nodeWithInterruptedUpgrade(_ context: StepContext) async -> NodeName? {
     let facts = await context.connections.onEach(context.spec.members) {
       (node) async throws(ForgeError) in try await context.facts(of: node)

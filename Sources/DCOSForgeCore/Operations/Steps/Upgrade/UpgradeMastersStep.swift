@@ -6,19 +6,17 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Upgrades the masters one at a time, each only while all the other masters are serving. The
-/// leaders are upgraded last, which avoids one election for each master that is upgraded before
-/// them.
+/// A step that upgrades the masters one at a time, each only while all the others are serving. The
+/// leaders come last, which avoids needless elections.
 struct UpgradeMastersStep: Step {
   let masters: [NodeSpec]
-  /// These are the DC/OS versions that are currently installed.
+  /// The installed DC/OS versions.
   let upgradesFrom: [DCOSVersion]
   let upgrade: NodeUpgrade
 
-  /// Returns the components that must be healthy on a master before another master is stopped.
-  /// Components that need a leader (Marathon, the UI, DNS) are excluded, because they may flap
-  /// until the last master is upgraded. From DC/OS 1.13 on, masters also replicate CockroachDB, and
-  /// in later versions etcd, so more checks are required.
+  /// The components that must be healthy on a master before another is stopped. Those that need a
+  /// leader (Marathon, the UI, DNS) may flap until the last master is upgraded. From DC/OS 1.13 on,
+  /// masters also replicate CockroachDB, and later etcd, so more checks are required.
   private var required: [HealthComponent] {
     HealthComponent.quorum
       + (upgradesFrom.allSatisfy(\.hasSharedDatabase) ? [.otherUnits, .nodeChecks] : [])
@@ -61,8 +59,8 @@ struct UpgradeMastersStep: Step {
     return next
   }
 
-  /// Chooses the next master to upgrade. An unhealthy master comes first, because its upgrade was
-  /// interrupted, then a master that leads neither ZooKeeper nor Mesos, and finally a leader.
+  /// Chooses an unhealthy master, because its upgrade was interrupted, or else one that leads
+  /// neither ZooKeeper nor Mesos, or else a leader.
   private func choose(
     among remaining: [NodeSpec], _ health: ClusterHealth, _ context: StepContext
   ) async -> NodeSpec {
@@ -77,8 +75,7 @@ struct UpgradeMastersStep: Step {
     } ?? remaining[0]
   }
 
-  /// Returns the reason why DC/OS must not be stopped on this master yet, or nil if stopping it is
-  /// safe.
+  /// Returns why DC/OS must not be stopped on this master yet.
   private func blocker(
     of master: NodeSpec, _ health: ClusterHealth, _ context: StepContext
   ) async -> String? {
@@ -97,8 +94,7 @@ struct UpgradeMastersStep: Step {
     return apps.isEmpty ? nil : "Marathon is deploying \(apps.joined(separator: ", "))"
   }
 
-  /// Refuses a rollback if, since planning, a master may have been the leader while running the
-  /// newer version.
+  /// Refuses a rollback if, since planning, a master may have led with the newer version.
   private func checkRollback(_ context: StepContext) async throws(ForgeError) {
     let version = context.spec.dcos.version
     guard let newer = upgradesFrom.max(), newer > version else { return }

@@ -2,20 +2,20 @@ package import ForgeModel
 import ForgePlanning
 package import ForgePorts
 
-/// Attaches the operator's terminal to the serial console of a node's VM.
+/// A terminal session on the serial console of a node's VM.
 package struct Attach: Sendable {
-  /// Tells why the console session ended.
+  /// The reason why a session ended.
   package enum End: Sendable {
-    /// The operator detached by pressing Ctrl-].
+    /// A detachment with Ctrl-].
     case left
-    /// The console session ended because the VM stopped.
+    /// A stop of the VM.
     case stopped
   }
 
   private let spec: ClusterSpec
   private let hypervisors: Hypervisors
 
-  /// Ctrl-] detaches from the console, as it does in `virsh console` and telnet.
+  /// Ctrl-], which also detaches in `virsh console` and telnet.
   private static let detachKey: UInt8 = 0x1D
 
   package init(_ spec: ClusterSpec, on hypervisors: Hypervisors) {
@@ -23,9 +23,7 @@ package struct Attach: Sendable {
     self.hypervisors = hypervisors
   }
 
-  /// Opens the console of a node's VM, even if the cluster's other hypervisors are unreachable.
-  /// Throws an error of category `configuration` if the node is an existing machine, and of
-  /// category `hypervisor` if the node has no VM or its console cannot be opened.
+  /// Opens the console of a node's VM, even if the other hypervisors are unreachable.
   package func open(_ node: NodeSpec) async throws(ForgeError) -> any SerialConsole {
     let name = node.name.description
     guard node.existing == nil else {
@@ -45,9 +43,8 @@ package struct Attach: Sendable {
     return try await hypervisors.named(own.hypervisor).openConsole(uuid: own.uuid)
   }
 
-  /// Sends `keys` to the console and prints its output until Ctrl-] is pressed, the VM stops or the
-  /// task is canceled, and then closes the console. The session continues when `keys` ends, so that
-  /// the console can be watched without any input.
+  /// Relays the console until Ctrl-] is pressed, the VM stops or the task is canceled, and closes
+  /// it. The session outlasts `keys`, so that the console can be watched without input.
   package func run(
     _ console: any SerialConsole, keys: AsyncStream<[UInt8]>,
     print: @escaping @Sendable ([UInt8]) async -> Void

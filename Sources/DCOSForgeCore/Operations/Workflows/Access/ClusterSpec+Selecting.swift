@@ -3,10 +3,8 @@ package import ForgeModel
 package import ForgeNodeProtocol
 
 extension ClusterSpec {
-  /// Returns the named nodes in the order of the cluster file. `listing` is called only to resolve
-  /// names that only Mesos knows, such as agent IDs. `erasing` is true for a command that erases
-  /// the nodes. A name that was resolved through Mesos is then rejected, with an error that names
-  /// the matching nodes.
+  /// Returns the named nodes in the order of the cluster file. `listing` resolves names that only
+  /// Mesos knows, such as agent IDs, which a command that is `erasing` the nodes rejects.
   package func nodes(
     named texts: [String], erasing: Bool = false,
     listing: () async throws(ForgeError) -> [NodesReport.Member]
@@ -39,8 +37,8 @@ extension ClusterSpec {
     return found
   }
 
-  /// Returns true if the word looks like a name that Mesos could resolve. With this check, a
-  /// mistyped node name fails at once, without waiting for a master's response.
+  /// Returns whether Mesos could know the word, so that a mistyped name fails without asking a
+  /// master.
   private func mayBeKnownToMesos(_ word: String) -> Bool {
     // A Mesos master's ID is a UUID, and an agent's ID is that UUID followed by -S and a number
     // (Master::newSlaveId).

@@ -11,9 +11,8 @@ internal import Subprocess
 import SystemPackage
 
 extension Copy {
-  /// This shell script unpacks a tar archive from standard input into the directory given as its
-  /// first argument. An existing directory keeps its mode, and any files that are not in the
-  /// archive.
+  /// A script that unpacks a tar archive from standard input into `$1`. An existing directory keeps
+  /// its mode and its other files.
   private static let unpack = """
     umask 022
     if [ -d "$1" ]; then keep=--no-overwrite-dir
@@ -24,13 +23,11 @@ extension Copy {
     exec tar -x -p $keep -C "$1" -f -
     """
 
-  /// At most this many bytes of the standard error of `tar` on a node are kept.
+  /// The number of bytes that are kept of the standard error of `tar` on a node.
   private static let errorOutputLimit = 4096
 
-  /// Copies a file, or a directory recursively, to a path on all the given nodes concurrently. A
-  /// file is copied as in ``upload(_:to:on:timeout:progress:)``. A directory is not copied
-  /// atomically: it is merged into an existing directory, and an interrupted copy leaves the files
-  /// that have arrived.
+  /// Copies a file or a directory to the nodes concurrently. A directory is not copied atomically:
+  /// it is merged into an existing one, and an interrupted copy leaves the files that have arrived.
   package func uploadAll(
     _ source: String, to path: String, on nodes: [NodeSpec], timeout: Duration,
     progress: @escaping Progress
@@ -58,14 +55,11 @@ extension Copy {
     return results
   }
 
-  /// Copies a file, or a directory recursively, from a node to a local path.
+  /// Copies a file or a directory from a node.
   ///
-  /// A file is copied as in ``download(_:from:to:timeout:progress:)``. A directory appears
-  /// atomically, and its destination must not exist. It may contain only directories, regular files
-  /// and symbolic links.
-  ///
-  /// A directory's size is not known in advance, so the transfer is aborted after `limit` bytes.
-  /// The default limit is half of the free space, because unpacking the archive needs as much space
+  /// A directory appears atomically, at a destination that must not exist, and may contain only
+  /// directories, regular files and symbolic links. Its size is unknown in advance, so the transfer
+  /// stops after `limit` bytes: by default half the free space, because unpacking needs as much
   /// again.
   package func downloadAll(
     _ path: String, from node: NodeSpec, to target: String, timeout: Duration,
@@ -115,8 +109,7 @@ extension Copy {
     return Copied(path: target, bytes: try archive.content().count, remark: errorOutput)
   }
 
-  /// Runs a shell command on a node, and returns the end of its standard error. Throws if the exit
-  /// status is not one of the accepted ones.
+  /// Runs a shell command on a node, and returns the end of its standard error.
   private func run(
     _ line: String, _ input: CommandInput?, on node: NodeSpec, _ timeout: Duration,
     acceptedStatuses: Set<Int32>, about path: String,
@@ -148,9 +141,8 @@ extension Copy {
     return FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) && isDirectory
   }
 
-  /// Unpacks a node's archive in a private staging directory, and moves it to `target` only if it
-  /// contains no special files. The check is needed because `tar` creates device files when it runs
-  /// as root.
+  /// Unpacks an archive in a private directory, and moves it to `target` only if it has no special
+  /// files, because `tar` creates device files when it runs as root.
   private static func unpack(_ archive: Spool, to target: String) async throws(ForgeError) {
     let files = FileManager.default
     let parent = URL(filePath: target).deletingLastPathComponent().path
@@ -190,7 +182,6 @@ extension Copy {
     }
   }
 
-  /// Runs `tar` on the workstation.
   private static func tar(
     _ words: [String], input: FileDescriptor? = nil, output: FileDescriptor? = nil,
     on subject: String

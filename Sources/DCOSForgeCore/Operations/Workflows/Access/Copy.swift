@@ -10,13 +10,11 @@ import ForgeSupport
 internal import FoundationEssentials
 internal import SystemPackage
 
-/// Represents the source or destination of a copy in scp's notation: `NODE:PATH`, or a local path.
-/// A colon before the first slash denotes a path on nodes, so `./a:b` is a local file. If no node
-/// precedes the colon, the path refers to the nodes that the command's options select.
+/// The source or destination of a copy in scp's notation: `NODE:PATH`, or a local path such as
+/// `./a:b`. With nothing before the colon, the command's options select the nodes.
 package enum CopyPlace: Hashable, Sendable {
   case local(String)
-  /// The path is on each node of the given node set. A relative path starts at the login account's
-  /// home directory.
+  /// A path on each node of a node set. A relative path starts at the login account's home.
   case nodes(String, path: String)
 
   package init(_ text: String) {
@@ -32,7 +30,7 @@ package enum CopyPlace: Hashable, Sendable {
   }
 }
 
-/// Copies files and directories to and from nodes. A single file is verified by SHA-256 and moved
+/// A copy of files and directories to or from nodes. A single file is verified by SHA-256 and moved
 /// into place atomically.
 package struct Copy: Sendable {
   private let ssh: SSHSpec
@@ -40,17 +38,15 @@ package struct Copy: Sendable {
   let connections: NodeConnections
 
   package struct Copied: Hashable, Sendable {
-    /// This is the path that the file or directory was copied to.
+    /// The destination path.
     package var path: String
-    /// This is the file's size. For a directory, it is the size of the transferred archive.
+    /// The size of the file, or of a directory's archive.
     package var bytes: Int64
-    /// This is any warning that the node printed although the copy succeeded, such as that a log
-    /// grew while it was read.
+    /// Any warning that the node printed, such as that a log grew while it was read.
     package var remark = ""
   }
 
-  /// Receives a node's name, the bytes copied so far and the total bytes. The total is 0 if it is
-  /// unknown.
+  /// A receiver of a node's name, the bytes copied and the total bytes, which is 0 if unknown.
   package typealias Progress = @Sendable (NodeName, Int64, Int64) -> Void
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
@@ -59,13 +55,9 @@ package struct Copy: Sendable {
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
   }
 
-  /// Copies a local file to a path on all the given nodes concurrently, and returns the results in
-  /// the order of `nodes`.
-  ///
-  /// If `path` ends with a slash or is a directory on the node, the file is placed inside it under
-  /// its own name. The copy is owned by root and keeps its permission bits, except for special bits
-  /// such as set-user-ID. Throws an error of category `configuration` if `source` is not a readable
-  /// regular file.
+  /// Copies a local file to the nodes concurrently, into `path` if that is a directory or ends with
+  /// a slash. The copy is owned by root and keeps its permissions, except for special bits such as
+  /// set-user-ID. The results are in the order of `nodes`.
   package func upload(
     _ source: String, to path: String, on nodes: [NodeSpec], timeout: Duration,
     progress: @escaping Progress
@@ -95,8 +87,7 @@ package struct Copy: Sendable {
     }
   }
 
-  /// Returns the destination on a node for a file or directory called `name`. That is `path`
-  /// itself, or `name` inside `path` if `path` is a directory.
+  /// Returns `path`, or `name` inside it if it is a directory on the node.
   func place(
     of name: String, at path: String, on node: NodeSpec, _ timeout: Duration
   ) async throws(ForgeError) -> String {
@@ -115,10 +106,7 @@ package struct Copy: Sendable {
   /// Returns the prefix that runs a command as root on the node.
   func sudo(on node: NodeSpec) -> String { keys.endpoint(node, ssh)?.sudo ?? "" }
 
-  /// Copies a file from a node to a local path. If `target` ends with a slash or is a directory,
-  /// the file is placed inside it under its own name. The content is first written to a temporary
-  /// file next to the destination. Throws an error of category `configuration` if the local file
-  /// cannot be written.
+  /// Copies a file from a node, into `target` if that is a directory or ends with a slash.
   package func download(
     _ path: String, from node: NodeSpec, to target: String, timeout: Duration,
     progress: @escaping Progress
@@ -144,8 +132,7 @@ package struct Copy: Sendable {
     }
   }
 
-  /// Returns the local destination for a node's file or directory. That is `target` itself, or a
-  /// path inside `target` if `target` is a directory.
+  /// Returns `target`, or a path inside it if it is a directory.
   static func place(of path: String, at target: String) -> String {
     var isDirectory = false
     _ = FileManager.default.fileExists(atPath: target, isDirectory: &isDirectory)
@@ -153,11 +140,10 @@ package struct Copy: Sendable {
     return (target.hasSuffix("/") ? target : target + "/") + (path.split(separator: "/").last ?? "")
   }
 
-  /// A file that reports at most this size, which is the largest page size, is read to its end.
-  /// Such a size cannot be trusted, because files in `/proc` report zero bytes and files in `/sys`
-  /// report one page.
+  /// The largest page size. A file that reports no more is read to its end, because files in
+  /// `/proc` report zero bytes and files in `/sys` one page.
   private static let untrustedSizeThreshold = 64 << 10
-  /// At most this many bytes are read from a file whose reported size cannot be trusted.
+  /// The most bytes to read from a file whose reported size cannot be trusted.
   private static let untrustedReadLimit = 16 << 20
 
   private static func localFile(
@@ -181,8 +167,7 @@ package struct Copy: Sendable {
     return (String(name), content, UInt16(mode))
   }
 
-  /// Reads a small local file. Throws an error of category `configuration` if the file cannot be
-  /// read, or has 16 MiB or more.
+  /// Reads a local file of less than 16 MiB.
   package static func contents(of path: String) throws(ForgeError) -> [UInt8] {
     let bytes: [UInt8]
     do {
