@@ -1,7 +1,6 @@
 package import ForgeModel
 
-/// A replacement tracks which nodes get new VMs in a run. It starts with the nodes that `wipe`
-/// names. `up` and `repair` add the nodes with broken VMs.
+/// The nodes that get new VMs: those that `wipe` names, or broken ones in `up` and `repair`.
 package struct Replacement: Hashable, Sendable {
   package var nodes: Set<NodeName>
   /// The nodes that an earlier plan of this command has already taken hold of.
@@ -13,14 +12,12 @@ package struct Replacement: Hashable, Sendable {
 }
 
 extension Blueprint {
-  /// This is the command name under which the journal lists the run. Every run that replaces a VM
-  /// is listed as a `wipe`, whichever command started it.
+  /// The command name in the journal, which is `wipe` for every run that replaces a VM.
   package var journalName: String {
     if !replacement.nodes.isEmpty { return Command.wipe.rawValue }
     return request.action == .repair(.start) ? Command.repair.rawValue : request.command.rawValue
   }
 
-  /// This is true if the run restarts running VMs to apply their new size, which only an `up` that
-  /// replaces no VM does.
+  /// Whether the run restarts running VMs to apply their new size.
   var appliesResizes: Bool { request.command == .up && replacement.nodes.isEmpty }
 }

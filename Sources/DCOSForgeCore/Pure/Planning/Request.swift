@@ -1,14 +1,13 @@
 package import ForgeModel
 
-/// A request holds the action and the options given on the command line, and does not change during
-/// a run. The contents of the cluster file are in ``WantedCluster``.
+/// The action and the options from the command line, which do not change during a run.
 package struct Request: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
     case up(RunExtent = .cluster(until: .health))
     case wipe([NodeName], RunExtent)
-    /// `wipe --keep-data-disks` replaces the system disks of these nodes.
+    /// `wipe --keep-data-disks`, which replaces only the system disks.
     case reimage([NodeName])
-    /// This first part of `wipe --undo` removes the VMs and blank disks that a wipe has created.
+    /// The first part of `wipe --undo`, which removes the VMs and blank disks of a wipe.
     case undoWipe([NodeName])
     case power(PowerAction, [NodeName])
     case repair(RepairRound = .machines(rebooting: []))
@@ -19,39 +18,35 @@ package struct Request: Hashable, Sendable {
   }
 
   package enum RepairRound: Hashable, Sendable {
-    /// This round of `repair` starts the stopped VMs of reachable hypervisors, and does not wait
-    /// for the cluster to become healthy.
+    /// The round that starts stopped VMs on reachable hypervisors, without waiting for health.
     case start
     case insideNodes([Problem], awaitsHealth: Bool)
-    /// This round of `repair` recreates missing VMs and finishes installations, as `up` would.
-    /// Unlike `up`, it does not upgrade, resize, or remove nodes that left the cluster file.
+    /// The round that recreates missing VMs and finishes installations. Unlike `up`, it does not
+    /// upgrade, resize or remove nodes.
     case machines(rebooting: Set<NodeName>)
   }
 
-  /// One phase of creating, restoring or deleting a snapshot of the cluster. An `id` is the name
-  /// that the snapshot has in libvirt.
+  /// A phase of a snapshot command. An `id` is the snapshot's name in libvirt.
   package enum SnapshotPhase: Hashable, Sendable {
     case create(id: String)
     case restore, delete
-    /// This phase deletes the partial snapshot that a failed `snapshot create` left behind.
+    /// The deletion of the partial snapshot that a failed `snapshot create` left behind.
     case discard(id: String)
     case start
-    /// This phase updates the VMs' authorized SSH keys, because a VM that was off or was reverted
-    /// may still accept a key that has been revoked.
+    /// The update of SSH keys, because a stopped or reverted VM may still accept a revoked key.
     case updateKeys
   }
 
   package private(set) var action: Action
-  /// `--force` skips safety checks and agent drains, and powers off guests that do not shut down.
+  /// Whether to skip safety checks and drains, and power off guests that do not shut down.
   package let force: Bool
-  /// If this is true, agents are drained before a restart or an upgrade.
+  /// Whether agents are drained before a restart or an upgrade.
   package let drains: Bool
-  /// If this is true, DC/OS may be changed in place in ways that its documentation does not cover.
+  /// Whether DC/OS may be changed in place in ways that its documentation does not cover.
   package let acceptsRisk: Bool
-  /// If this is true, VMs may start from a disk image that has the prerequisites installed, and a
-  /// wipe builds such an image.
+  /// Whether VMs may start from a prepared layer, and a wipe builds one.
   package let usesPreparedLayer: Bool
-  /// The operator sets this to declare that missing disks will not come back.
+  /// Whether the operator has declared that missing disks will not come back.
   package let replacesMissingDisks: Bool
 
   package init(
@@ -66,16 +61,13 @@ package struct Request: Hashable, Sendable {
     self.replacesMissingDisks = replacesMissingDisks
   }
 
-  /// Returns a request with the same options but another action, for a command that runs several
-  /// plans.
   package func with(action: Action) -> Request {
     var request = self
     request.action = action
     return request
   }
 
-  /// This is the dcosforge command that was requested, which determines the kinds of step that the
-  /// plan may contain.
+  /// The command, which determines the kinds of step that the plan may contain.
   package var command: Command {
     switch action {
     case .up: .up
@@ -109,11 +101,9 @@ package struct Request: Hashable, Sendable {
 
   var wiping: [NodeName] { if case .wipe(let nodes, _) = action { nodes } else { [] } }
 
-  /// Only a `wipe` that names the node erases its old disks. When `up` or `repair` replaces a VM,
-  /// the old disks are kept.
+  /// Returns whether the node's old disks are erased. A replacement by `up` or `repair` keeps them.
   package func erasesDisks(of node: NodeName) -> Bool { wiping.contains(node) }
 
-  /// Returns true if a plan with these losses needs `--yes` or a confirmation at the prompt.
   func needsConfirmation(_ losses: [Loss]) -> Bool {
     switch action {
     case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _): true
@@ -127,13 +117,12 @@ package struct Request: Hashable, Sendable {
 
 package enum PowerAction: String, CaseIterable, Sendable { case stop, start, restart }
 
-/// Limits a run to some nodes, or ends it early, such as once the VMs accept SSH logins.
+/// The nodes that a run covers, and the stage at which it ends.
 package enum RunExtent: Hashable, Sendable {
   case cluster(until: Stage)
-  /// The run covers these nodes, the masters and the bootstrap node. It neither reads nor changes
-  /// any other agent.
+  /// The given nodes, the masters and the bootstrap node. No other agent is read or changed.
   case nodes([NodeName], until: Stage)
-  /// The run ends once the VMs of these nodes accept SSH logins, and installs nothing.
+  /// A run that ends once the nodes' VMs accept SSH logins, and installs nothing.
   case machines(of: [NodeName])
 
   var lastStage: Stage {
@@ -143,8 +132,6 @@ package enum RunExtent: Hashable, Sendable {
     }
   }
 
-  /// Returns the agents that the run neither reads nor changes because it is limited to other
-  /// nodes.
   package func uninspected(of spec: ClusterSpec) -> Set<NodeName> {
     guard case .nodes(let names, _) = self else { return [] }
     return Set(spec.nodes.lazy.filter(\.role.isAgent).map(\.name)).subtracting(names)

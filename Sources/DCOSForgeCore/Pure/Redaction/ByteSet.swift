@@ -1,4 +1,4 @@
-/// This bit set can contain only ASCII characters.
+/// A set of ASCII characters.
 struct ByteSet: Sendable {
   private var low: UInt64 = 0
   private var high: UInt64 = 0
@@ -14,8 +14,7 @@ struct ByteSet: Sendable {
     return byte < 128 && (high &>> UInt64(byte & 63)) & 1 == 1
   }
 
-  /// Returns the index of the first byte in `range` that is not in this set, or the end of the
-  /// range if all its bytes are.
+  /// Returns the index of the first byte in `range` that is not in the set, or the range's end.
   func end(in bytes: [UInt8], _ range: Range<Int>) -> Int {
     var index = range.lowerBound
     while index < range.upperBound, contains(bytes[index]) { index += 1 }
@@ -27,7 +26,7 @@ struct ByteSet: Sendable {
 }
 
 extension UInt8 {
-  /// This converts an uppercase ASCII letter to lowercase, and leaves any other byte unchanged.
+  /// The byte with an uppercase ASCII letter converted to lowercase.
   var lowered: UInt8 { self &- 0x41 < 26 ? self | 0x20 : self }
   var isLetter: Bool { (self | 0x20) &- 0x61 < 26 }
   var isLowercaseLetter: Bool { self &- 0x61 < 26 }
@@ -40,8 +39,7 @@ extension UInt8 {
 }
 
 extension ArraySlice<UInt8> {
-  /// This is true if the bytes look like base64 rather than a word: they include a lowercase
-  /// letter, and at least a third are not lowercase letters.
+  /// Whether the bytes look like base64 rather than a word.
   var looksLikeBase64: Bool {
     let small = count(where: \.isLowercaseLetter)
     return small > 0 && 3 * (count - small) >= count

@@ -1,7 +1,6 @@
 package import ForgeModel
 
 extension ForgeError {
-  /// This copy of the error has the secrets removed from its subject, observed output and findings.
   package var redacted: ForgeError {
     let redaction = Redaction()
     var error = self

@@ -1,12 +1,10 @@
-/// This type finds and redacts the cluster's own secrets, such as its private keys in base64 or
-/// hexadecimal.
+/// The cluster's own secrets, such as its private keys in base64 or hexadecimal.
 struct KnownSecrets: Sendable {
-  /// The secrets are indexed by their first eight bytes.
+  /// The secrets, by their first eight bytes.
   private let secrets: [UInt64: [[UInt8]]]
-  /// `prefixFilter[hash(window)]` is true if a secret may start with the eight bytes in `window`.
-  /// This filter is cheaper than a dictionary lookup.
+  /// Whether a secret may start with eight bytes, by their hash. It is cheaper than a dictionary.
   private let prefixFilter: [Bool]
-  /// Secrets with fewer bytes than this are ignored.
+  /// The length in bytes below which a secret is ignored.
   private static let minimumLength = 20
 
   init(_ texts: [String]) {
@@ -31,12 +29,10 @@ struct KnownSecrets: Sendable {
     Int(truncatingIfNeeded: (window &* 0x9E37_79B9_7F4A_7C15) &>> 52)
   }
 
-  /// Secrets whose exact text is known, such as the lines of a private key, consist only of these
-  /// base64 characters.
+  /// The base64 characters, which are the only ones that a known secret may contain.
   private static let word = ByteSet(ByteSet.letters + ByteSet.digits + "+/=")
 
-  /// Appends `bytes[part]` to `shown`, with each of the cluster's own secrets replaced by the
-  /// redaction placeholder.
+  /// Appends `bytes[part]` to `shown`, with a placeholder for each secret.
   func append(_ part: Range<Int>, of bytes: [UInt8], to shown: inout [UInt8]) {
     guard !secrets.isEmpty else {
       shown += bytes[part]

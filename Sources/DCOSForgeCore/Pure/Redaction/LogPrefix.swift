@@ -1,11 +1,8 @@
-/// This locates the prefix that precedes the message in a log line. It recognizes journalctl's
-/// `short-iso` format, Docker's timestamps, and the kernel's uptime in seconds.
+/// A log line's prefix: journalctl's `short-iso`, a Docker timestamp, or the kernel's uptime.
 struct LogPrefix {
-  /// The log line's message starts at this index, after the timestamp and program name. It is the
-  /// start of the line if the line has no such prefix.
+  /// The index at which the message starts, which is the line's start if there is no prefix.
   let end: Int
-  /// This range covers the host, program and process ID. It excludes the timestamp, so its text is
-  /// the same in every line of one process.
+  /// The range of the host, program and process ID, which are the same in all lines of a process.
   let source: Range<Int>
 
   init(_ bytes: [UInt8], _ line: Range<Int>) {
@@ -42,8 +39,7 @@ struct LogPrefix {
       return takeAll(Self.digits) && take(".") && takeAll(Self.digits) && take("] ")
     }
 
-    /// Consumes a timestamp such as `2024-01-01T00:00:00.123+0000 `, in which the time zone is
-    /// optional.
+    /// Consumes a timestamp such as `2024-01-01T00:00:00.123+0000 `, with an optional time zone.
     mutating func takeTime() -> Bool {
       guard take("0000-00-00T"), takeAll(Self.clock) else { return false }
       if !take("Z") { _ = take("+00:00") || take("+0000") || take("-00:00") || take("-0000") }
@@ -58,8 +54,7 @@ struct LogPrefix {
         && take("]: ")
     }
 
-    /// Consumes `pattern`, in which `0` matches any digit. If the input does not match, consumes
-    /// nothing and returns false.
+    /// Consumes `pattern`, in which `0` matches any digit, or nothing if it does not match.
     mutating func take(_ pattern: String) -> Bool {
       var place = index
       for wanted in pattern.utf8 {
@@ -74,8 +69,7 @@ struct LogPrefix {
       return true
     }
 
-    /// Consumes all consecutive bytes that are in `set`, and returns true if there was at least
-    /// one.
+    /// Consumes consecutive bytes in `set`, and returns whether there was at least one.
     private mutating func takeAll(_ set: ByteSet, orBeyondASCII: Bool = false) -> Bool {
       let start = index
       while index < end, set.contains(bytes[index]) || orBeyondASCII && bytes[index] >= 128 {

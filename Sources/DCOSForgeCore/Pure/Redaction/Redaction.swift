@@ -1,19 +1,16 @@
-/// A redaction removes secrets from the log lines and diagnostic files that leave a cluster.
+/// A filter that removes secrets from the log lines and diagnostic files that leave a cluster.
 ///
 /// It recognizes values with a secret's name, HTTP headers, passwords in URLs, well-known token
 /// formats, private keys, and the cluster's own private keys in base64 and hexadecimal. It relies
 /// on patterns, so a password in the middle of a sentence is not removed. The input is untrusted,
 /// so the running time is linear in its length.
 package struct Redaction: Sendable {
-  /// This text replaces each secret.
   package static let placeholder = "[redacted]"
-  /// This text replaces each private key.
   package static let keyPlaceholder = "[redacted private key]"
 
   private let known: KnownSecrets
 
-  /// Creates a redaction that also removes the `known` secrets, which must be in base64 or
-  /// hexadecimal.
+  /// Creates a redaction that also removes the `known` secrets, given in base64 or hexadecimal.
   package init(known: [String] = []) { self.known = KnownSecrets(known) }
 
   /// Returns the text with its secrets redacted and its line breaks preserved.
@@ -23,27 +20,23 @@ package struct Redaction: Sendable {
   }
 }
 
-/// This judges whether the last word of a line is base64 data from a private key.
+/// An estimate of whether the last word of a line is base64 data from a private key.
 private struct KeyLine {
-  /// This range covers the line's last word and any quotes or punctuation after it. It is empty for
-  /// an empty line.
+  /// The range of the last word and any quotes or punctuation after it.
   let word: Range<Int>
-  /// This is true if the line's last word could be base64 data of a private key that started on an
-  /// earlier line.
+  /// Whether the word could continue a private key that started on an earlier line.
   let isLikely: Bool
-  /// This is true if the line's last word is almost certainly base64 data of a private key, even
-  /// without a PEM header before it.
+  /// Whether the word is almost certainly key data, even without a PEM header before it.
   let isCertain: Bool
 
   private static let before = ByteSet(" \t\"',:=")
   private static let behind = ByteSet(" \t\"',;=")
-  /// The backslash is included, because a key's line breaks may be escaped as `\n`.
+  /// The base64 characters, and the backslash of a line break that is escaped as `\n`.
   private static let base64 = ByteSet(ByteSet.letters + ByteSet.digits + "+/\\")
-  /// A word after other text must be this long to count as key data. PEM lines have 64, 70 or 76
-  /// characters, except for the last one.
+  /// The minimum length of key data after other text. Full PEM lines have 64, 70 or 76 characters.
   private static let minimumLength = 60
   private static let minimumLengthAlone = 20
-  /// SSH public keys start with one of these prefixes, and are not secret.
+  /// The prefixes of SSH public keys, which are not secret.
   private static let publicKeys = ["AAAAB3", "AAAAC3", "AAAAE2"].map { Array($0.utf8) }
 
   init(_ bytes: [UInt8], _ line: Range<Int>) {
@@ -79,8 +72,7 @@ extension OpenSecret {
     if case .value(let lines) = self { lines } else { 0 }
   }
 
-  /// Returns the part of `line` that continues this secret, and the state for the line after it.
-  /// Returns nil if the line does not continue the secret.
+  /// Returns the part of `line` that continues the secret, if any, and the next line's state.
   fileprivate func part(
     of line: Range<Int>, in bytes: [UInt8], _ key: KeyLine
   ) -> (range: Range<Int>, open: OpenSecret?)? {
@@ -102,24 +94,20 @@ extension OpenSecret {
 }
 
 extension Redaction {
-  /// A stream redacts a sequence of texts, and keeps state between them. A secret may span several
-  /// lines, and the lines of several programs may be interleaved.
+  /// A redaction that keeps state between texts, because a secret may span several lines, and the
+  /// lines of several programs may be interleaved.
   package struct Stream: Sendable {
     private let redaction: Redaction
-    /// This maps each log source (host, program and process ID) to the multiline secret that it has
-    /// begun and not yet ended.
+    /// The unfinished multiline secret of each log source (host, program and process ID).
     private var open: [String: OpenSecret] = [:]
-    /// This is the log source of the previous line. A line without a log prefix is attributed to
-    /// that source.
+    /// The log source of the previous line, to which a line without a prefix is attributed.
     private var source = ""
 
-    /// This is true if no secret continues into the next line.
     package var hasNoOpenSecret: Bool { open.isEmpty }
 
     package init(_ redaction: Redaction) { self.redaction = redaction }
 
-    /// Redacts the next texts of the stream, such as log messages, and returns them with their line
-    /// breaks preserved.
+    /// Redacts the next texts, such as log messages, and preserves their line breaks.
     package mutating func texts(_ texts: [String]) -> [String] {
       var page = RedactedPage()
       page.bytes.reserveCapacity(texts.reduce(0) { $0 + $1.utf8.count })
@@ -164,8 +152,7 @@ extension Redaction {
     }
   }
 
-  /// Appends the scanned line to `shown`, with placeholders for the secrets that `scanner` found
-  /// and for the cluster's own keys.
+  /// Appends the scanned line to `shown`, with placeholders for found and known secrets.
   private func append(_ scanner: SecretScanner, to shown: inout [UInt8]) {
     var next = scanner.start
     for secret in scanner.secrets {
@@ -177,12 +164,10 @@ extension Redaction {
   }
 }
 
-/// This collects redacted output, and can hide earlier lines when the end marker of a private key
-/// reveals them as key data.
+/// Redacted output whose earlier lines can be hidden when a private key's end marker follows.
 private struct RedactedPage {
   var bytes: [UInt8] = []
-  /// This maps each log source to the byte ranges of its latest consecutive lines that look like
-  /// base64 data of a private key.
+  /// The ranges of each log source's latest consecutive lines that look like key data.
   private var likely: [String: [Range<Int>]] = [:]
   private var hidden: [Range<Int>] = []
 

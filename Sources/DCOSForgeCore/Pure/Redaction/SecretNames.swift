@@ -1,42 +1,39 @@
-/// This table recognizes the names that announce a secret, such as `DB_PASSWORD`, `x-api-key` and
-/// `Authorization`. The keywords are stored in a trie that is matched from the end of a name, so a
-/// lookup reads only the letters that the name shares with a keyword.
+/// The names that announce a secret, such as `DB_PASSWORD`, `x-api-key` and `Authorization`. The
+/// keywords are in a trie that is matched from the end of a name, so a lookup reads only the
+/// letters that the name shares with a keyword.
 struct SecretNames: Sendable {
   enum Meaning: Sendable {
-    /// A name with this keyword, such as `DB_PASSWORD`, is followed by a secret value.
+    /// A name whose value is a secret, such as `DB_PASSWORD`.
     case secret
-    /// The value is a secret that extends to the end of the text, as in an HTTP header.
+    /// A name whose secret extends to the end of the text, as in an HTTP header.
     case header
-    /// The value is a secret only if it is quoted or looks like base64, as with Docker's `auth`.
+    /// A name whose value is a secret only if quoted or like base64, such as Docker's `auth`.
     case encoded
-    /// The value after this keyword is a secret only if the name is a query parameter of a URL.
+    /// A name whose value is a secret only in the query of a URL.
     case signature
-    /// The keyword is a suffix such as `_hash`, so the part of the name before it decides whether
-    /// the value is a secret.
+    /// A suffix such as `_hash`, which leaves the decision to the part of the name before it.
     case addition
-    /// The value may itself be the name of a secret whose value follows, as in `name: DB_PASSWORD`.
+    /// A name whose value may be the name of a secret that follows, as in `name: DB_PASSWORD`.
     case label
     case value
-    /// The word is an authorization scheme such as `Bearer`, which a base64 secret may follow.
+    /// An authorization scheme such as `Bearer`, which a base64 secret may follow.
     case scheme
     case begin, end
-    /// A secret may follow the name without `=` or `:`, as in `requirepass hunter2`.
+    /// A name that a secret may follow without `=` or `:`, as in `requirepass hunter2`.
     case directive
-    /// After this keyword, the name and the value of a secret may follow without `=` or `:`, as in
-    /// `ENV DB_PASSWORD hunter2`.
+    /// A word that a secret's name and value may follow, as in `ENV DB_PASSWORD hunter2`.
     case setting
-    /// The value may be an address that contains a password, such as `user:hunter2@proxy:3128`.
+    /// A name whose value may be an address with a password, such as `user:hunter2@proxy:3128`.
     case proxy
-    /// These cases name programs that accept a secret as the argument of a short option.
+    /// Programs that accept a secret as the argument of a short option.
     case curl, ldap, login, mysql, redis
-    /// The keyword is curl's `-u` or `--user` option, whose argument may contain a password.
+    /// The `-u` or `--user` option of curl, whose argument may contain a password.
     case user
-    /// The word `machine` starts an entry of a `.netrc` file.
+    /// The word that starts an entry of a `.netrc` file.
     case machine
   }
 
-  /// This says which part of a name a keyword must match: any suffix, the last component, or the
-  /// whole name.
+  /// The part of a name that a keyword must match: any suffix, the last component, or all of it.
   private enum Place { case end, lastPart, whole }
 
   private static let words: [(Meaning, Place, String)] = [
@@ -61,8 +58,7 @@ struct SecretNames: Sendable {
 
   static let shared = SecretNames()
 
-  /// `next[node << 5 | letter]` is the trie node that follows `node` for that letter, or 0 if there
-  /// is none.
+  /// The trie's edges, indexed by `node << 5 | letter`. A missing edge is 0.
   private var next = [UInt16](repeating: 0, count: 32)
   private var ends: [(meaning: Meaning, place: Place)?] = [nil]
 
@@ -84,9 +80,8 @@ struct SecretNames: Sendable {
     }
   }
 
-  /// Classifies the variable or header name at the range `name` by its keyword, such as `password`,
-  /// and returns the index at which that keyword starts. Returns nil if the name has no keyword.
-  /// The match ignores case, trailing digits, and `_`, `-` and `.` between letters.
+  /// Returns the meaning and start of a name's keyword, such as `password`. The match ignores case,
+  /// trailing digits, and `_`, `-` and `.` between letters.
   func meaning(of name: Range<Int>, in bytes: [UInt8]) -> (Meaning, start: Int)? {
     var found = (Meaning.addition, start: name.upperBound)
     while found.0 == .addition {

@@ -1,22 +1,18 @@
 extension SecretScanner {
   // MARK: characters
 
-  /// The name of a variable, key or option consists of these characters.
   static let name = ByteSet(ByteSet.letters + ByteSet.digits + "_.-")
   static let word = ByteSet(ByteSet.letters + ByteSet.digits)
   static let blanks = ByteSet(" \t")
-  /// These characters may precede a secret's name that still counts as the first word of its line.
+  /// The characters that may precede a name that still counts as the first word of its line.
   static let lead = ByteSet(" \t-#;+>*/$\"'")
-  /// These characters may follow the name in a name-value pair: quotes, their backslashes, and
-  /// Erlang's `>>`.
+  /// The characters that may follow the name in a pair: quotes, backslashes and Erlang's `>>`.
   static let closing = ByteSet("\\\"'>")
-  /// These characters may appear between the opening bracket of a name-value pair and the name, as
-  /// in `(u'`, `{<<"` and `{:`.
+  /// The characters between a pair's opening bracket and its name, as in `(u'`, `{<<"` and `{:`.
   static let opening = ByteSet("\\\"'<:ub")
   static let signs = ByteSet(":=>")
   static let beforeQuote = ByteSet("uUbBrRfF<@&")
-  /// Inside an unquoted value, a quote after one of these characters starts a quoted part, as in
-  /// `x="a b"`.
+  /// The characters after which a quote starts a quoted part of a value, as in `x="a b"`.
   static let beforePart = ByteSet(":=")
   static let beforeParameter = ByteSet("?&;")
   static let beforeElement = ByteSet("<:")
@@ -29,16 +25,16 @@ extension SecretScanner {
   static let afterMap = ByteSet(" \t,]\"\\")
   static let afterNonSecret = ByteSet(" \t,;}])#\"'\\<&|")
   static let path = ByteSet("abcdefghijklmnopqrstuvwxyz" + ByteSet.digits + "/._-")
-  /// The label of a PEM boundary, such as `RSA PRIVATE KEY`, consists of these characters.
+  /// The characters of a PEM label, such as `RSA PRIVATE KEY`.
   static let label = ByteSet(ByteSet.letters + ByteSet.digits + " ")
-  /// These indicators may follow the `|` or `>` that starts a YAML block scalar.
+  /// The indicators that may follow the `|` or `>` of a YAML block scalar.
   static let blockSigns = ByteSet(ByteSet.digits + "+-")
 
   // MARK: case-insensitive keywords
 
   static let slack = "hooks.slack.com/services/"
   static let schemes = ["basic", "bearer", "digest", "token"]
-  /// Marathon prints an environment variable's value inside one of these class names, from
+  /// The class names in which Marathon prints an environment variable's value, from
   /// `state/EnvVarValue.scala` and from its API.
   static let wrappers = ["envvarstring(", "envvarvalue("]
   static let hashes = ["$1$", "$2a$", "$2b$", "$2y$", "$5$", "$6$", "$y$", "$apr1$"]
@@ -49,7 +45,7 @@ extension SecretScanner {
 
   // MARK: tokens
 
-  /// Well-known access tokens and base64-encoded private keys start with these prefixes.
+  /// The prefixes of well-known access tokens and base64-encoded private keys.
   private static let tokens = [
     "eyJ", "AKIA", "ASIA", "ghp_", "gho_", "ghu_", "ghs_", "ghr_", "github_pat_", "glpat-",
     "xoxb-", "xoxp-", "xoxa-", "xapp-", "hvs.", "npm_", "dckr_pat_", "sk_live_", "AIza",
@@ -57,18 +53,16 @@ extension SecretScanner {
     "LS0tLS1CRUdJTiBFTkN", "LS0tLS1CRUdJTiBPUEV",
   ].map { Array($0.utf8) }
   private static let tokenInitials = ByteSet("eAgxhndsbL")
-  /// A token must have at least this many letters and digits after its prefix.
+  /// The minimum number of letters and digits after a token's prefix.
   private static let tokenLength = 10
-  /// The user name in a URL counts as a token if it has at least this many characters. GitHub's
-  /// tokens have 40, and real names rarely have 20.
+  /// The length from which a URL's user name counts as a token. GitHub's tokens have 40 characters,
+  /// and real names rarely have 20.
   static let minimumTokenUserLength = 20
 
-  /// After the name of a secret, its value is expected within this many lines.
+  /// The number of lines after a secret's name within which its value is expected.
   static let valueLines = 4
-  /// A triple-quoted secret is redacted for at most this many further lines.
   static let maximumTripleQuotedLines = 100
 
-  /// Returns the index at which a well-known token starts inside `name`, or nil if there is none.
   func token(in name: Range<Int>) -> Int? {
     var index = name.lowerBound
     while name.upperBound - index > Self.tokenLength + 2 {
@@ -90,7 +84,7 @@ extension SecretScanner {
 
   // MARK: reading
 
-  /// Returns true if `text`, which must be lowercase, appears at `index` in any letter case.
+  /// Returns whether `text`, which must be lowercase, appears at `index` in any letter case.
   func has(_ text: String, at index: Int) -> Bool {
     guard index >= start, end - index >= text.utf8.count else { return false }
     var place = index
@@ -109,16 +103,14 @@ extension SecretScanner {
     Self.blanks.end(in: bytes, index..<end)
   }
 
-  /// Returns the index after the quote at `index`, which backslashes may precede, or nil if no
-  /// quote is there.
+  /// Returns the index after the quote at `index`, which backslashes may precede.
   func pastQuote(from index: Int) -> Int? {
     var index = index
     while index < end, bytes[index] == UInt8(ascii: "\\") { index += 1 }
     return index < end && bytes[index].isQuote ? index + 1 : nil
   }
 
-  /// Returns the range of the quote directly before `name`, including the backslashes that escape
-  /// it, or nil if there is no quote.
+  /// Returns the range of the quote directly before `name`, including its backslashes.
   func quote(before name: Range<Int>) -> Range<Int>? {
     guard let quote = bytes[start..<name.lowerBound].indices.last, bytes[quote].isQuote else {
       return nil
@@ -127,7 +119,7 @@ extension SecretScanner {
     return (quote - slashes)..<name.lowerBound
   }
 
-  /// This is the width of the line's indentation, counting the dash of a YAML list item.
+  /// The width of the line's indentation, counting the dash of a YAML list item.
   var indent: Int {
     bytes[start..<end].prefix { Self.blanks.contains($0) || $0 == UInt8(ascii: "-") }.count
   }

@@ -1,7 +1,7 @@
 extension SecretScanner {
   // MARK: where values begin
 
-  /// Returns the index at which the value of `name` starts, or nil if the name has no value.
+  /// Returns the index at which the value of `name` starts.
   func value(of name: Range<Int>) -> Int? {
     let isOption = bytes[name.lowerBound] == UInt8(ascii: "-")
     var index = Self.closing.end(in: bytes, name.upperBound..<end)
@@ -23,8 +23,8 @@ extension SecretScanner {
     return isOption && index > name.upperBound && bytes[index] != UInt8(ascii: "-") ? index : nil
   }
 
-  /// Returns the index after a separator such as `=`, `:`, `=>`, `:=`, `->` or `%3D`, or nil if
-  /// there is none. The `::` of a qualified name is not a separator.
+  /// Returns the index after a separator such as `=`, `:`, `=>`, `:=`, `->` or `%3D`, but not after
+  /// the `::` of a qualified name.
   private func endOfSign(at index: Int) -> Int? {
     if has("-> ", at: index) { return index + 2 }
     if has("%3d", at: index) || has("%3a", at: index) { return index + 3 }
@@ -33,8 +33,7 @@ extension SecretScanner {
     return stop > index && !isScope ? stop : nil
   }
 
-  /// Returns true if `name` is the first element of a pair, as in `('password', 'x')` or
-  /// `{password,<<"x">>}`.
+  /// Returns whether `name` starts a pair, as in `('password', 'x')` or `{password,<<"x">>}`.
   private func isInPair(_ name: Range<Int>) -> Bool {
     let before = bytes[start..<name.lowerBound].last { !Self.opening.contains($0) }
     return before == UInt8(ascii: "(") || before == UInt8(ascii: "{")
@@ -42,8 +41,7 @@ extension SecretScanner {
 
   // MARK: where values end
 
-  /// Returns the index at which an unquoted value ends. `Bearer abc` and `x="a b"` each count as
-  /// one word.
+  /// Returns the end of an unquoted value. `Bearer abc` and `x="a b"` each count as one word.
   func endOfUnquoted(from first: Int, _ extent: ValueExtent) -> Int {
     if extent == .line { return end }
     var index = first
@@ -81,9 +79,8 @@ extension SecretScanner {
     return stop == index + 1 || stop < end && Self.signs.contains(bytes[stop])
   }
 
-  /// Returns the range of a value in Scala's unquoted `toString` format, or nil if the value is in
-  /// another format. Examples are `Map(DB_PASSWORD -> EnvVarString(a b), PORT -> EnvVarString(80))`
-  /// and `Map(token -> a b)`.
+  /// Returns the range of a value in Scala's unquoted `toString` format, as in `Map(token -> a b)`
+  /// or `Map(DB_PASSWORD -> EnvVarString(a b), PORT -> EnvVarString(80))`.
   func scalaValue(of name: Range<Int>, at value: Int) -> Range<Int>? {
     let wrapper = Self.wrappers.first { has($0, at: value) }
     guard wrapper != nil || has(" -> ", at: name.upperBound) && isItem(name) else { return nil }
@@ -102,15 +99,13 @@ extension SecretScanner {
     return first..<end
   }
 
-  /// Returns true if `name` is a key in an inline list or map, such as `{user: x, password: correct
-  /// horse}`.
+  /// Returns whether `name` is a key in an inline list or map, such as `{user: x, password: y}`.
   func isItem(_ name: Range<Int>) -> Bool {
     let before = bytes[start..<name.lowerBound].last { !Self.blanks.contains($0) }
     return before.map(Self.beforeItem.contains) == true
   }
 
-  /// Returns the index of the bracket that closes the list whose content starts at `first`, or the
-  /// end of the line.
+  /// Returns the index of the closing bracket for the content at `first`, or the line's end.
   func endOfList(from first: Int) -> Int {
     var index = first
     var depth = 1
@@ -134,8 +129,8 @@ extension SecretScanner {
     min(end, endOfQuoted(opening, from: opening.upperBound) + opening.count)
   }
 
-  /// Returns the index at which a quoted string ends, or the end of the line if the string is not
-  /// closed. `opening` is the range of the opening quote, including the backslashes that escape it.
+  /// Returns the end of a quoted string, or of the line if the string is not closed. `opening` is
+  /// the range of the opening quote, including its backslashes.
   func endOfQuoted(_ opening: Range<Int>, from first: Int) -> Int {
     let quote = bytes[opening.upperBound - 1]
     let depth = opening.count - 1
@@ -164,9 +159,8 @@ extension SecretScanner {
   }
 
   /// Returns the length in bytes of an escaped quote, as in `'it''s'`, `'it'\''s'` and
-  /// `'it'"'"'s'`. Returns 0 if the quote at `index` closes the string. `depth` is the number of
-  /// backslashes before the string's opening quote, and `own` the number of further ones before
-  /// this quote.
+  /// `'it'"'"'s'`, or 0 if the quote closes the string. `depth` is the number of backslashes before
+  /// the opening quote, and `own` the number of further ones before this quote.
   private func lengthOfEscape(at index: Int, _ depth: Int, _ own: Int) -> Int {
     guard index + 1 < end else { return 0 }
     let quote = bytes[index]
@@ -182,8 +176,8 @@ extension SecretScanner {
     return next.isLetter || next.isDigit || own > 0 && next == UInt8(ascii: "\\") ? 1 : 0
   }
 
-  /// Returns the index of the `@` in a URL whose password contains a `/`, `?` or `#` that seemed to
-  /// end the host. If there is no such `@`, returns the index up to which the line was searched.
+  /// Returns the index of the `@` in a URL whose password contains a `/`, `?` or `#`. Without such
+  /// an `@`, returns the index up to which the line was searched.
   func endOfPassword(behind host: Range<Int>) -> Int {
     let stop = host.upperBound
     guard stop < end, bytes[host].first != UInt8(ascii: "["),
@@ -196,8 +190,7 @@ extension SecretScanner {
 
   // MARK: classifying values
 
-  /// Returns true if the value is no secret, because it is a literal such as `null` or `true`, or a
-  /// file path.
+  /// Returns whether the value is a literal such as `null` or `true`, or a file path.
   func isNonSecret(at value: Int, isWholeLine: Bool) -> Bool {
     let inside = pastQuote(from: value)
     let first = inside ?? value
@@ -210,16 +203,16 @@ extension SecretScanner {
     return next == end || behind.contains(bytes[next])
   }
 
-  /// Returns the end of a path such as `/etc/ssl/x.key`, or nil if no path starts at `first`.
-  /// Uppercase letters are not accepted in a path, which distinguishes it from a base64 password.
+  /// Returns the end of a path such as `/etc/ssl/x.key`. Uppercase letters are not accepted, which
+  /// distinguishes a path from a base64 password.
   private func endOfPath(from first: Int) -> Int? {
     let path = bytes[first..<end].prefix { Self.path.contains($0) }
     let isPath = path.first == UInt8(ascii: "/") && path.dropFirst().contains(UInt8(ascii: "/"))
     return isPath ? path.endIndex : nil
   }
 
-  /// Returns true if a short name such as `pass` or `PWD` does not mean a password, as in
-  /// `pass=12`, `PASS: a test` and `PWD=/root`.
+  /// Returns whether a short name means no password, as in `pass=12`, `PASS: a test` or
+  /// `PWD=/root`.
   func isCountOrPath(behind name: Range<Int>) -> Bool {
     guard let value = value(of: name), value < end else { return false }
     let text = bytes[(pastQuote(from: value) ?? value)..<end]
@@ -229,13 +222,12 @@ extension SecretScanner {
       || bytes[name.upperBound] == UInt8(ascii: ":") && bytes[name.upperBound - 1].isUppercaseLetter
   }
 
-  /// Returns true if at least eight letters and digits start at `value`, and they look like base64.
   func looksLikeBase64(at value: Int) -> Bool {
     let word = bytes[value..<end].prefix { $0.isLetter || $0.isDigit }
     return word.count >= 8 && word.looksLikeBase64
   }
 
-  /// Returns true if the text after a `{` starts a map, as in `{user: x` or `{"user"`.
+  /// Returns whether the text after a `{` starts a map, as in `{user: x` or `{"user"`.
   func startsMap(from index: Int) -> Bool {
     let first = pastBlanks(from: index)
     let sign = pastBlanks(from: endOfName(from: first))
@@ -243,8 +235,7 @@ extension SecretScanner {
       || sign < end && Self.signs.contains(bytes[sign])
   }
 
-  /// Returns true if the text after a `|` or `>` makes that character the header of a YAML block
-  /// scalar.
+  /// Returns whether the text after a `|` or `>` makes it the header of a YAML block scalar.
   func isBlockHeader(from index: Int) -> Bool {
     let next = bytes[index..<end].first { !Self.blockSigns.contains($0) }
     return next.map(Self.blanks.contains) ?? true

@@ -1,34 +1,31 @@
-/// This describes how a secret, or a certificate, continues on the following lines.
+/// The way in which a secret or a certificate continues on the following lines.
 enum OpenSecret: Sendable {
-  /// The following lines belong to a PEM key or certificate. They are redacted only for a private
-  /// key.
+  /// A PEM key or certificate, whose lines are redacted only for a private key.
   case key(isPrivate: Bool)
-  /// The secret continues on the following lines that are indented more deeply than `indent`.
+  /// The lines that are indented more deeply than `indent`.
   case block(indent: Int)
-  /// The secret is a triple-quoted string that continues until its closing quotes, but for at most
-  /// `lines` lines.
+  /// A triple-quoted string, up to its closing quotes but for at most `lines` lines.
   case text(quote: UInt8, lines: Int)
-  /// The whole next line is the secret.
+  /// The whole next line.
   case line
-  /// A secret's name was seen, and the secret itself is the content of a `value` key within the
-  /// next `lines` lines.
+  /// The content of a `value` key within the next `lines` lines.
   case value(lines: Int)
 }
 
-/// This determines where an unquoted secret value ends.
+/// The place where an unquoted secret value ends.
 enum ValueExtent {
-  /// The secret value ends at whitespace, or where the next value starts.
+  /// Whitespace, or the start of the next value.
   case word
-  /// The secret value is an item of a list, and ends only where the next item starts.
+  /// The start of the next item of a list.
   case item
-  /// The secret value extends to the end of the string that encloses it.
+  /// The end of the enclosing string.
   case text
   case line
 }
 
-/// The scanner finds the secrets in one line, reading its bytes from left to right. The line is
-/// untrusted, so the running time is linear in its length for any input. Each lookahead is either
-/// redacted and skipped, or ends before the next lookahead of the same kind starts.
+/// A scanner that finds the secrets in one line. The line is untrusted, so the running time is
+/// linear for any input: each lookahead is either redacted and skipped, or ends before the next one
+/// of its kind starts.
 struct SecretScanner {
   struct Secret {
     let range: Range<Int>
@@ -38,28 +35,23 @@ struct SecretScanner {
   let bytes: [UInt8]
   let start: Int
   let end: Int
-  /// The secrets are sorted by their position in the line.
+  /// The secrets, in the order of their positions.
   private(set) var secrets: [Secret] = []
-  /// This describes how the line's last secret continues on the following lines, or is nil if it
-  /// does not.
+  /// The way in which the line's last secret continues on the following lines, if it does.
   private(set) var open: OpenSecret?
-  /// This is true if the line ends a private key that started on an earlier line.
+  /// Whether the line ends a private key that started on an earlier line.
   private(set) var endsKey = false
 
-  /// This is the index in the line at which a private key starts whose end has not been found yet.
+  /// The start of a private key whose end has not been found yet.
   private var keyStart: Int?
-  /// After a secret's name, such as `password`, this counts the lines in which its value may still
-  /// appear, including the current line.
+  /// The number of lines, including this one, in which a named secret's value may still appear.
   private var valueLines: Int
-  /// This is true if the next `>` closes the start tag of an XML element that contains a secret.
+  /// Whether the next `>` closes the start tag of an XML element that contains a secret.
   private var isInElement = false
-  /// This is true once the rest of the line is known to contain no `<`, so that it need not be
-  /// searched for XML elements again.
+  /// Whether the rest of the line is known to have no `<`, which saves searching it again.
   private var hasNoElements = false
-  /// The search for a URL's `@` has already covered the line up to this index.
   private var searchedForAtSignUpTo = 0
-  /// This is the last program named on the line that takes a secret in a short option, as `mysql
-  /// -p` does.
+  /// The last program on the line that takes a secret in a short option, as `mysql -p` does.
   private var program: SecretNames.Meaning?
 
   /// Finds the secrets in one line, which must not include its log prefix.
@@ -158,8 +150,7 @@ struct SecretScanner {
     return stop
   }
 
-  /// This is the letter of the option that takes a secret in the last program named on the line,
-  /// such as `p` for `mysql`.
+  /// The letter of the option in which `program` takes a secret, such as `a` for `redis-cli`.
   private var secretOption: UInt8? {
     switch program {
     case .login: UInt8(ascii: "p")
@@ -176,8 +167,7 @@ struct SecretScanner {
     return hasSign ? readSecret(name) : readWord(from: word)
   }
 
-  /// Redacts the password in the rest of a `.netrc` entry, such as `machine host login user
-  /// password hunter2`.
+  /// Redacts the password in a `.netrc` entry, such as `machine host login user password x`.
   private mutating func readLogin(behind name: Range<Int>) -> Int {
     let user = pastBlanks(from: name.upperBound)
     guard user > name.upperBound else { return user }
@@ -186,8 +176,7 @@ struct SecretScanner {
     return readWord(from: pastBlanks(from: next + 9))
   }
 
-  /// Checks whether the value of a key such as `name` is the name of a secret whose own value
-  /// follows, as in `name: DB_PASSWORD` or `<name>db.password</name>`.
+  /// Notes a value that names a secret, as in `name: DB_PASSWORD` or `<name>db.password</name>`.
   private mutating func readLabel(_ label: Range<Int>) -> Int {
     let stop = label.upperBound
     let isElement = stop < end && bytes[stop] == UInt8(ascii: ">")
@@ -215,7 +204,6 @@ struct SecretScanner {
 
   // MARK: values
 
-  /// Redacts the value of a name that indicates a secret.
   private mutating func readSecret(_ name: Range<Int>, extent: ValueExtent = .word) -> Int {
     guard let value = value(of: name) else { return readStart(ofElement: name) }
     isInElement = false
@@ -249,8 +237,7 @@ struct SecretScanner {
     return stop
   }
 
-  /// Redacts a value that is quoted, bracketed or bare, and returns the index at which scanning
-  /// continues.
+  /// Redacts a value that is quoted, bracketed or bare.
   private mutating func readValue(from value: Int, _ extent: ValueExtent) -> Int {
     // A prefix may precede the quote, as in Python's `u'x'` and Erlang's `<<"x">>`.
     let opening =
@@ -288,7 +275,6 @@ struct SecretScanner {
     return stop
   }
 
-  /// Redacts the content of a triple-quoted string, which may continue on the following lines.
   private mutating func readTripleQuoted(from inside: Int) -> Int {
     let quote = bytes[inside - 1]
     var stop = inside
@@ -310,8 +296,8 @@ struct SecretScanner {
     return stop
   }
 
-  /// Redacts the password in a URL such as `scheme://user:password@host`. The slashes may be
-  /// escaped with backslashes, as they are in Mesos's JSON.
+  /// Redacts the password in `scheme://user:password@host`. The slashes may be escaped with
+  /// backslashes, as in Mesos's JSON.
   private mutating func readAddress(at colon: Int) -> Int {
     var index = colon + 1
     for _ in 0..<2 {
@@ -322,8 +308,7 @@ struct SecretScanner {
     return readHost(from: index)
   }
 
-  /// Redacts the credentials in a URL's `user:password@host` part, or the secret path of a Slack
-  /// webhook.
+  /// Redacts the credentials in `user:password@host`, or the secret path of a Slack webhook.
   private mutating func readHost(from first: Int) -> Int {
     if has(Self.slack, at: first) { return readWord(from: first + Self.slack.utf8.count) }
     guard first >= searchedForAtSignUpTo else { return first }
@@ -343,8 +328,7 @@ struct SecretScanner {
     return host
   }
 
-  /// Checks whether a secret's name, such as `password`, is the name of an XML start tag, so that
-  /// the element's content can be redacted later. Returns the index after the name.
+  /// Notes whether a secret's name is an XML start tag, whose content is redacted later.
   private mutating func readStart(ofElement name: Range<Int>) -> Int {
     let stop = name.upperBound
     if name.lowerBound > start, Self.beforeElement.contains(bytes[name.lowerBound - 1]),
@@ -370,8 +354,7 @@ struct SecretScanner {
     return stop
   }
 
-  /// Reads the first or last line of a PEM key or certificate, such as `-----BEGIN RSA PRIVATE
-  /// KEY-----`.
+  /// Reads a PEM boundary, such as `-----BEGIN RSA PRIVATE KEY-----`.
   private mutating func readBoundary(_ name: Range<Int>, _ word: Int, isEnd: Bool) -> Int {
     let label = bytes[name.upperBound..<end].prefix { Self.label.contains($0) }.indices
     guard word - name.lowerBound >= 5, has("-----", at: word - 5), has("-----", at: label.endIndex)

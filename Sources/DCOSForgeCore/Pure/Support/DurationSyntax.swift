@@ -1,6 +1,5 @@
 extension Duration {
-  /// Parses a duration such as `90s`, `10m` or `1h30m`. Hours, minutes and seconds must be in that
-  /// order, and each may appear at most once.
+  /// Parses a duration such as `90s` or `1h30m`, with each unit at most once and the largest first.
   package init?(_ text: some StringProtocol) {
     var seconds = 0
     var digits = ""
@@ -21,8 +20,7 @@ extension Duration {
     self = .seconds(seconds)
   }
 
-  /// This formats the duration in whole seconds with the syntax of the cluster file, such as
-  /// `1h30m`, `10m` or `45s`.
+  /// The whole seconds in the syntax of the cluster file, such as `1h30m`, `10m` or `45s`.
   package var fileForm: String {
     let seconds = components.seconds
     let parts = [(seconds / 3600, "h"), (seconds / 60 % 60, "m"), (seconds % 60, "s")]

@@ -1,14 +1,11 @@
 extension Duration {
-  /// Any fraction of a second is dropped.
   package var wholeSeconds: Int64 { components.seconds }
 
-  /// Any fraction of a millisecond is dropped.
   package var wholeMilliseconds: Int64 {
     components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000
   }
 
-  /// This formats the duration for display, such as `45s`, `3m05s` or `1h02m`. Durations under ten
-  /// seconds include tenths, such as `4.2s`.
+  /// The duration for display, such as `4.2s`, `45s`, `3m05s` or `1h02m`.
   package var brief: String {
     let seconds = wholeSeconds
     func two(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }

@@ -1,19 +1,15 @@
 package import FoundationEssentials
 
-/// This decodes untrusted JSON, and rejects a document that is too deeply nested or has too many
-/// values before parsing it.
+/// A decoder for untrusted JSON that rejects too deep or too large a document before parsing it.
 package enum ForeignJSON {
-  /// Arrays and objects may be nested this deeply. The output of the nodes' tools has about ten
-  /// levels.
+  /// The maximum nesting depth. The output of the nodes' tools has about ten levels.
   package static let depthLimit = 100
-  /// A document may have this many values by default. Decoding takes up to 100 bytes of memory per
-  /// value, however short the value is.
+  /// The default maximum number of values. Each takes up to 100 bytes to decode, however short.
   package static let valueLimit = 300_000
-  /// This limit on the number of JSON values suits a document of up to 64 MB. Real documents have
-  /// one value for every 16 bytes.
+  /// The maximum number of values for up to 64 MB. Real documents have one for every 16 bytes.
   package static let largeValueLimit = 8_000_000
 
-  /// Throws `DecodingError` if the JSON is invalid or exceeds a limit.
+  /// Decodes the JSON, or throws `DecodingError` if it is invalid or exceeds a limit.
   package static func decode<Value: Decodable>(
     _ type: Value.Type, from text: Data, valueLimit: Int = valueLimit
   ) throws -> Value {

@@ -1,7 +1,6 @@
-/// This is a binary min-heap. Equal elements are removed in no particular order.
+/// A binary min-heap. Equal elements are removed in no particular order.
 @usableFromInline package struct Heap<Element: Comparable> {
-  /// The children of the element at index `i` are at `2 * i + 1` and `2 * i + 2`, and neither is
-  /// less than their parent.
+  /// The tree, in which the children at `2 * i + 1` and `2 * i + 2` are not less than element `i`.
   @usableFromInline var elements: [Element] = []
 
   package init() {}

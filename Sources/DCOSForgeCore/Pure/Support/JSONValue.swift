@@ -1,6 +1,6 @@
 import FoundationEssentials
 
-/// This represents any JSON value. An object keeps the order of its members until it is encoded.
+/// Any JSON value. An object keeps the order of its members until it is encoded.
 package indirect enum JSONValue: Hashable, Sendable {
   package struct Member: Hashable, Sendable {
     package var name: String
@@ -14,7 +14,6 @@ package indirect enum JSONValue: Hashable, Sendable {
 
   case string(String)
   case integer(Int)
-  /// This case is used for a number that is not an integer.
   case number(Double)
   case boolean(Bool)
   case null
@@ -25,13 +24,10 @@ package indirect enum JSONValue: Hashable, Sendable {
     .object(members.map { Member(name: $0.key, value: $0.value) })
   }
 
-  /// These are the members of a JSON object, or none if the value is not an object.
   package var members: [Member] {
     if case .object(let members) = self { members } else { [] }
   }
 
-  /// Returns the object with `more` members appended. A value that is not an object is returned
-  /// unchanged.
   package func adding(_ more: [Member]) -> JSONValue {
     guard case .object(let members) = self else { return self }
     return .object(members + more)
@@ -96,8 +92,7 @@ extension JSONValue: Codable {
 }
 
 extension Encodable {
-  /// Returns the value as indented JSON with sorted keys, which is the format of dcosforge's JSON
-  /// results.
+  /// Returns the value in the format of dcosforge's JSON results.
   package func prettyJSON() throws -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]

@@ -1,13 +1,13 @@
-/// This buffer splits a stream of bytes into lines as the bytes arrive.
+/// A buffer that splits a stream of bytes into lines as they arrive.
 package struct LineBuffer {
-  /// An unfinished line is buffered up to this many bytes. A longer line is returned in pieces.
+  /// The most bytes of an unfinished line that are buffered. A longer line is returned in pieces.
   package static let limit = 64 * 1024
 
   private var rest: [UInt8] = []
 
   package init() {}
 
-  /// Appends the bytes, and returns the lines that are now complete, without their line endings.
+  /// Appends the bytes, and returns the completed lines without their line endings.
   package mutating func take(_ bytes: [UInt8]) -> [[UInt8]] {
     var lines: [[UInt8]] = []
     var start = bytes.startIndex
@@ -26,7 +26,7 @@ package struct LineBuffer {
     return lines
   }
 
-  /// Returns and clears the bytes after the last line ending, or returns nil if there are none.
+  /// Removes and returns the bytes after the last line ending, if any.
   package mutating func end() -> [UInt8]? {
     defer { rest = [] }
     return rest.isEmpty ? nil : Self.line(rest)

@@ -1,7 +1,6 @@
 internal import Foundation
 
-/// This class protects a value with a lock. It replaces the standard library's `Mutex`, which
-/// Thread Sanitizer does not recognize and for which it reports false data races.
+/// A value behind a lock. It replaces `Mutex`, for which Thread Sanitizer reports false races.
 @safe @usableFromInline package final class Locked<Value: ~Copyable>: @unchecked Sendable {
   private let lock = NSLock()
   @usableFromInline var value: Value

@@ -1,5 +1,4 @@
-/// Returns the known name that a misspelled name most likely means, or nil if none is close. The
-/// distance counts inserted, deleted and replaced characters, and swaps of adjacent characters. It
+/// Returns the known name that a misspelled name most likely means, or nil if none is close. It
 /// ignores case, and treats hyphens and underscores as equal.
 package func nearest(to name: String, among known: [String]) -> String? {
   let limit = max(1, min(3, name.utf8.count / 3))
@@ -14,8 +13,7 @@ private func folded(_ name: String) -> [UInt8] {
   name.lowercased().utf8.map { $0 == UInt8(ascii: "-") ? UInt8(ascii: "_") : $0 }
 }
 
-/// Returns the optimal string alignment distance, in which an insertion, a deletion, a substitution
-/// and a swap of adjacent bytes each cost 1.
+/// Returns the optimal string alignment distance, in which a swap of adjacent bytes costs 1.
 package func editDistance(_ one: [UInt8], _ other: [UInt8]) -> Int {
   var beforeLast: [Int] = []
   var last = Array(0...other.count)

@@ -1,8 +1,8 @@
 import CCrypto
 
-/// This computes a SHA-256 digest incrementally.
+/// An incremental SHA-256 hash.
 @safe package struct SHA256: ~Copyable {
-  /// This gives the name and version of the library that implements the hash.
+  /// The name and version of the library that implements the hash.
   package static var library: String {
     "libcrypto " + (unsafe String(cString: ccrypto_version()))
   }
@@ -23,7 +23,7 @@ import CCrypto
     precondition(done, "out of memory")
   }
 
-  /// This is the 32-byte digest of all bytes so far. Reading it does not prevent further updates.
+  /// The 32-byte digest of all bytes so far. Reading it does not prevent further updates.
   package var digest: [UInt8] {
     var digest = [UInt8](repeating: 0, count: CCRYPTO_DIGEST)
     precondition(unsafe ccrypto_hash_digest(raw, &digest), "out of memory")

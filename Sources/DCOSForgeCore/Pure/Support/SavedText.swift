@@ -1,10 +1,8 @@
-/// These helpers detect the encodings and invisible characters that editors and web pages introduce
-/// into text files.
+/// Checks for the encodings and invisible characters that editors and web pages put into text.
 package enum SavedText {
   package static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
 
-  /// Returns `UTF-16` or `UTF-32` if the file appears to have that encoding, and otherwise nil.
-  /// UTF-16 is detected even without a byte order mark.
+  /// Returns `UTF-16` or `UTF-32` if the bytes appear to have that encoding.
   package static func foreignEncoding(of bytes: [UInt8]) -> String? {
     if bytes.starts(with: [0xFF, 0xFE, 0, 0]) || bytes.starts(with: [0, 0, 0xFE, 0xFF]) {
       return "UTF-32"
@@ -16,8 +14,7 @@ package enum SavedText {
     return isWide ? "UTF-16" : nil
   }
 
-  /// Returns a description of a character that is invisible or looks like an ASCII character, or
-  /// nil for any other character.
+  /// Describes a character if it is invisible or looks like an ASCII character.
   package static func name(of scalar: Unicode.Scalar) -> String? {
     let name: String? =
       switch scalar.value {
@@ -50,7 +47,7 @@ package enum SavedText {
 }
 
 extension Unicode.Scalar {
-  /// This is true for a non-ASCII character that is displayed as a space or is invisible.
+  /// Whether the character is outside ASCII and is invisible or displayed as a space.
   package var isInvisibleOrSpace: Bool {
     !isASCII && (properties.isWhitespace || properties.generalCategory == .format)
   }

@@ -1,12 +1,11 @@
-/// This SplitMix64 random number generator produces the same sequence for the same seed on every
-/// platform.
+/// A SplitMix64 generator, which gives the same sequence for a seed on every platform.
 package struct SeededGenerator: Sendable {
   private var state: UInt64
 
   package init(seed: UInt64) { state = seed }
 
-  /// Creates an independent sequence for each `stream` name, so that the draws of one component do
-  /// not affect those of another.
+  /// Creates a separate sequence for `stream`, so that one component's draws do not affect
+  /// another's.
   package init(seed: UInt64, stream: String) {
     var digest = TraceDigest()
     digest.combine(stream)
@@ -24,7 +23,6 @@ package struct SeededGenerator: Sendable {
   /// Returns a random index in `0..<count`. `count` must be at least 1.
   package mutating func index(below count: Int) -> Int { Int(next() % UInt64(count)) }
 
-  /// Returns true with a probability of `percent` percent.
   package mutating func chance(percent: Int) -> Bool { index(below: 100) < percent }
 
   /// Returns a random duration in the range, with a resolution of one millisecond.
@@ -34,7 +32,7 @@ package struct SeededGenerator: Sendable {
   }
 }
 
-/// This accumulates a 64-bit FNV-1a digest of the events of a simulation.
+/// A 64-bit FNV-1a digest of the events of a simulation.
 package struct TraceDigest: Sendable {
   package private(set) var value: UInt64 = 0xCBF2_9CE4_8422_2325
 
@@ -49,7 +47,7 @@ package struct TraceDigest: Sendable {
     combine(0)
   }
 
-  /// Adds the low 16 bits of a number, such as the index of a scheduled job, to the digest.
+  /// Adds the low 16 bits of a number to the digest.
   package mutating func combine(small number: Int) {
     combine(UInt8(truncatingIfNeeded: number))
     combine(UInt8(truncatingIfNeeded: number >> 8))

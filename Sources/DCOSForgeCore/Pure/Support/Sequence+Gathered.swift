@@ -1,5 +1,5 @@
 extension Sequence {
-  /// Groups the elements by key. The groups are in the order in which their keys first appear.
+  /// Groups the elements by key, in the order in which the keys first appear.
   package func gathered<Key: Hashable>(by key: (Element) -> Key) -> [[Element]] {
     var places: [Key: Int] = [:]
     var groups: [[Element]] = []

@@ -1,10 +1,9 @@
 import CCrypto
 
-/// This is an Ed25519 private key. libcrypto stores the key, and erases it when the object is
-/// released.
+/// An Ed25519 private key, which libcrypto stores, and erases when the object is released.
 @safe package final class SigningKey: Sendable {
   private nonisolated(unsafe) let raw: OpaquePointer
-  /// This is the raw Ed25519 public key, which has 32 bytes.
+  /// The raw 32-byte public key.
   package let publicKey: [UInt8]
 
   private init?(owning raw: OpaquePointer?) {
@@ -24,7 +23,7 @@ import CCrypto
 
   deinit { unsafe ccrypto_key_free(raw) }
 
-  /// The key is derived from this 32-byte seed.
+  /// The 32-byte seed that the key is derived from.
   package var seed: [UInt8] {
     var seed = [UInt8](repeating: 0, count: CCRYPTO_SEED)
     precondition(unsafe ccrypto_key_seed(raw, &seed), "out of memory")

@@ -1,10 +1,8 @@
-/// This formats a text table in which each column is as wide as its widest cell.
+/// A text table in which each column is as wide as its widest cell.
 package struct Table {
   private var rows: [[String]]
   private let rightAligned: Range<Int>
 
-  /// `rightAligned` gives the indices of the columns that are aligned to the right, such as those
-  /// with numbers.
   package init(header: [String], rightAligned: Range<Int> = 0..<0) {
     rows = [header]
     self.rightAligned = rightAligned
@@ -12,8 +10,7 @@ package struct Table {
 
   package mutating func add(_ row: [String]) { rows.append(row) }
 
-  /// These are the table's formatted lines. A multiline cell continues on the lines below, and the
-  /// last column is not padded.
+  /// The formatted lines. A multiline cell continues below, and the last column is not padded.
   package var lines: [String] {
     let split: [[[String]]] = rows.map { row in
       row.map { cell in

@@ -1,7 +1,7 @@
-/// This is text that is safe to print to a terminal, because any control characters in its input
-/// are replaced. Only this type creates escape sequences, and all output for users goes through it.
+/// Text that is safe to print to a terminal, because its control characters are replaced. Only this
+/// type creates escape sequences, and all output for users goes through it.
 package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
-  /// This is the text to print, including any escape sequences that this type has added.
+  /// The text to print, including any escape sequences that this type has added.
   package private(set) var content: String
 
   /// Sanitizes untrusted text, and keeps its tabs and line feeds.
@@ -10,15 +10,13 @@ package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
   /// Sanitizes untrusted bytes, and also replaces any invalid UTF-8.
   package init(bytes: [UInt8]) { self.init(String(decoding: bytes, as: UTF8.self)) }
 
-  /// Sanitizes untrusted text and applies a style, which is an SGR parameter (ECMA-48, section
-  /// 8.3.117).
+  /// Sanitizes untrusted text and applies a style, an SGR parameter (ECMA-48, section 8.3.117).
   package init(_ text: String, style: String) {
     content = "\u{1B}[\(style)m\(text.cleaned)\u{1B}[0m"
   }
 
   package init(stringLiteral text: String) { self.init(text) }
 
-  /// Joins the lines with line feeds.
   package init(lines: [TerminalText]) {
     content = lines.map(\.content).joined(separator: "\n")
   }
@@ -29,24 +27,22 @@ package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
     TerminalText(sequence: one.content + other.content)
   }
 
-  /// This sequence resets the modes and colors that another program has left on the terminal.
+  /// The sequence that resets the modes and colors that another program has left.
   package static let softReset = TerminalText(sequence: "\u{1B}[!p")
-  /// This sequence clears the screen and the scrollback buffer.
+  /// The sequence that clears the screen and the scrollback buffer.
   package static let clearScreen = TerminalText(sequence: "\u{1B}[H\u{1B}[2J\u{1B}[3J")
-  /// This sequence clears the current line, and moves the cursor to its start.
+  /// The sequence that clears the current line and moves the cursor to its start.
   package static let clearLine = TerminalText(sequence: "\r\u{1B}[K")
 
-  /// Returns the sequence that moves the cursor up `count` lines and clears the screen from there
-  /// down. It first returns to the first column, because an echoed key such as `^C` moves the
-  /// cursor.
+  /// Returns the sequence that moves up `count` lines and clears the screen from there down. It
+  /// first returns to the first column, because an echoed key such as `^C` moves the cursor.
   package static func clear(lines count: Int) -> TerminalText {
     TerminalText(sequence: "\r\u{1B}[\(count)A\u{1B}[J")
   }
 }
 
 extension Unicode.Scalar {
-  /// This is true if the character could move a terminal's cursor, change its display, or reverse
-  /// the text direction.
+  /// Whether the character could move the cursor, change the display, or reverse the text.
   fileprivate var controlsTerminal: Bool {
     guard value < 0x20 || value > 0x7E, self != "\t", self != "\n" else { return false }
     return switch properties.generalCategory {
@@ -73,9 +69,8 @@ extension Substring.UnicodeScalarView {
 }
 
 extension String {
-  /// The text as it may be shown, whatever its source. Escape sequences, such as colors, and
-  /// carriage returns are removed. Any other character that could control a terminal becomes
-  /// U+FFFD, except for tabs and line feeds.
+  /// The text without escape sequences and carriage returns. Any other character that could control
+  /// a terminal becomes U+FFFD, except for tabs and line feeds.
   package var cleaned: String {
     let isPlain = utf8.allSatisfy { 0x20...0x7E ~= $0 || $0 == 0x0A || $0 == 0x09 }
     if isPlain { return self }
@@ -91,16 +86,15 @@ extension String {
     return String(text)
   }
 
-  /// This single-line copy can safely be truncated or padded to a width. Tabs become spaces, and
-  /// line feeds and other control characters become U+FFFD.
+  /// The cleaned text on one line, which can safely be truncated or padded to a width.
   package var printable: String {
     let text = cleaned
     guard text.utf8.contains(where: { $0 < 0x20 }) else { return text }
     return text.replacing("\t", with: " ").replacing("\n", with: "\u{FFFD}")
   }
 
-  /// This is a copy of the string in which each character that could control a terminal is replaced
-  /// with a `\uXXXX` escape. JSON text keeps its meaning when it is escaped this way.
+  /// The text with `\uXXXX` for each character that could control a terminal. JSON keeps its
+  /// meaning.
   package var escaped: String {
     guard unicodeScalars.contains(where: \.controlsTerminal) else { return self }
     var text = ""
@@ -117,8 +111,7 @@ extension String {
     return text
   }
 
-  /// This is the number of terminal columns that the text occupies. East Asian wide characters and
-  /// emoji count as two.
+  /// The number of terminal columns. East Asian wide characters and emoji count as two.
   package var terminalWidth: Int {
     reduce(0) { $0 + ($1.unicodeScalars.first.map(Self.isWide) == true ? 2 : 1) }
   }
@@ -134,12 +127,11 @@ extension String {
 }
 
 extension String {
-  /// Returns the text with spaces appended until it has at least `width` characters.
   package func padded(to width: Int) -> String {
     self + String(repeating: " ", count: max(0, width - count))
   }
 
-  /// Returns the text truncated to `width` characters, ending in an ellipsis if it was truncated.
+  /// Returns the text truncated to `width` characters, with an ellipsis if it was longer.
   package func cut(to width: Int) -> String {
     // The text is first limited to eight Unicode scalars per column, because one character can have
     // any number of scalars, although in legitimate text it rarely has many.
@@ -150,21 +142,19 @@ extension String {
 }
 
 extension Int {
-  /// Returns the count followed by the singular or plural of `word`, such as `1 change` or `2
-  /// changes`.
+  /// Returns the count with the singular or plural of `word`, such as `1 change` or `2 changes`.
   package func of(_ word: String) -> String { "\(self) \(word)\(self == 1 ? "" : "s")" }
 }
 
 extension StringProtocol {
-  /// Returns the first `limit` Unicode scalars, followed by an ellipsis if the text was longer. The
-  /// limit counts scalars because a single character can consist of any number of them.
+  /// Returns the first `limit` Unicode scalars, with an ellipsis if the text was longer. The limit
+  /// counts scalars because one character can have any number of them.
   package func shortened(to limit: Int) -> String {
     let rest = unicodeScalars.dropFirst(limit)
     return rest.isEmpty ? String(self) : String(self[..<rest.startIndex]) + "…"
   }
 
-  /// This is the start of the text for quoting in a message: at most 60 Unicode scalars, with
-  /// control characters escaped.
+  /// The start of the text, with control characters escaped, for quoting in a message.
   package var excerpt: String {
     shortened(to: 60).unicodeScalars.map { scalar in
       scalar.properties.generalCategory == .control || scalar.properties.generalCategory == .format

@@ -1,4 +1,4 @@
-/// A property with this wrapper is ignored when its owner is compared or hashed.
+/// A wrapper for a property that is ignored when its owner is compared or hashed.
 @propertyWrapper package struct Uncompared<Value: Sendable>: Hashable, Sendable {
   package var wrappedValue: Value
 

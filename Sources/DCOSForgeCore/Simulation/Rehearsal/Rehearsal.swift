@@ -11,20 +11,17 @@ import ForgeState
 import ForgeSupport
 internal import FoundationEssentials
 
-/// A rehearsal runs dcosforge's real commands against a simulated cluster, and checks all
-/// ``Invariants`` while they run.
+/// A run of the real commands against a simulated cluster, checked by all ``Invariants``.
 package struct Rehearsal: Sendable {
   let spec: ClusterSpec
   let genconf: GenconfFiles
   private let changedGenconf: GenconfFiles
   let host: HostFacts
-  /// All simulated clusters of this rehearsal share this cache of the script output that their
-  /// nodes produce.
+  /// The cache of script output that all clusters of this rehearsal share.
   let cache = OutputCache()
   private let healthy = Locked<HealthyCluster?>(nil)
 
-  /// Creates a rehearsal of a cluster file. Stand-ins replace the files that it refers to, such as
-  /// the image and the installer.
+  /// Creates a rehearsal of a cluster file, with stand-ins for the files that it refers to.
   package init(_ spec: ClusterSpec) {
     var spec = spec
     if spec.ssh.authorizedKeys.isEmpty { spec.ssh.authorizedKeys = [Self.key(1)] }
@@ -40,9 +37,7 @@ package struct Rehearsal: Sendable {
       freeMemory: ByteCount(bytes: memory), offersKVM: true)
   }
 
-  /// Returns the desired state of the simulated cluster after the operator has edited the cluster
-  /// file for `act`, such as by choosing a newer version for an upgrade. The image and the
-  /// installer are stand-ins.
+  /// Returns the wanted cluster after the edit of the cluster file that `act` applies.
   func wanted(_ keys: ClusterKeys, after act: Scenario.Act) -> WantedCluster {
     var spec = spec
     var genconf = genconf
@@ -97,11 +92,8 @@ package struct Rehearsal: Sendable {
     return LocalArtifact(content: content, sum: SimulatedCluster.checksum(of: content))
   }
 
-  /// Runs the random scenario that `seed` determines.
   package func simulate(seed: UInt64) -> SimulationRun { simulate(.drawn(seed: seed, for: spec)) }
 
-  /// Runs a complete scenario. If the scenario starts from a healthy cluster, that cluster is
-  /// created first.
   func simulate(_ scenario: Scenario) -> SimulationRun {
     simulate(scenario, scenario.beginning == .healthy ? healthyCluster() : nil)
   }
@@ -112,8 +104,7 @@ package struct Rehearsal: Sendable {
     return driver.simulationRun
   }
 
-  /// Returns the cached cluster that one `up` without faults creates, or nil if even that `up`
-  /// fails.
+  /// Returns the cached cluster that one `up` without faults creates, or nil if that fails.
   func healthyCluster() -> HealthyCluster? {
     if let known = healthy.withLock(\.self) { return known }
     var driver = SimulationDriver(self, Scenario(seed: 1))
@@ -122,9 +113,8 @@ package struct Rehearsal: Sendable {
     return driver.healthyCluster
   }
 
-  /// Runs `up` with the scenario's faults and interruption, and then runs `up` again. The
-  /// simulation starts with no cluster, or with a healthy cluster of the DC/OS version `release` if
-  /// that is given.
+  /// Runs `up` with the scenario's faults and interruption, and then again. It starts with a
+  /// healthy cluster of `release` if that is given, and otherwise with none.
   package func trial(_ scenario: Scenario, from release: DCOSVersion? = nil) -> SimulationRun {
     var driver = driver(scenario, from: release)
     driver.runUpTwice()
@@ -140,8 +130,7 @@ package struct Rehearsal: Sendable {
     return SimulationDriver(self, scenario, Rehearsal(spec).healthyCluster())
   }
 
-  /// Runs `up` twice like ``trial(_:from:)``, keeps the events, and then diagnoses the cluster for
-  /// a report. Throws if the simulated cluster cannot be read.
+  /// Runs `up` twice like ``trial(_:from:)``, keeps the events, and diagnoses the cluster.
   package func reportedTrial(
     _ scenario: Scenario, from release: DCOSVersion? = nil
   ) throws -> (simulationRun: SimulationRun, diagnosis: Diagnosis, time: Int64) {
@@ -152,7 +141,7 @@ package struct Rehearsal: Sendable {
     return (driver.simulationRun, diagnosis, driver.cluster.clock.wallMilliseconds)
   }
 
-  /// Simulates each seed, using all processors. `onProgress` receives the number of finished seeds.
+  /// Simulates the seeds on all processors. `onProgress` receives the number of finished seeds.
   package func simulate(
     seeds: ClosedRange<UInt64>, onProgress: @escaping @Sendable (Int) -> Void = { _ in }
   ) async -> SeedSummary {
@@ -187,77 +176,63 @@ package struct Rehearsal: Sendable {
   }
 }
 
-/// This is the result of simulating one scenario, which may consist of several dcosforge commands.
+/// The result of one scenario, which may consist of several commands.
 package struct SimulationRun: Sendable {
   package enum Ending: Sendable {
-    /// The simulated dcosforge command finished with this exit code.
     case ended(ExitStatus)
-    /// The simulated dcosforge command threw this error.
     case threw(ForgeError)
-    /// The simulation killed the dcosforge command before it finished.
     case killed
   }
 
-  /// This is the result of one dcosforge command within the scenario.
+  /// The result of one command within the scenario.
   package struct CommandRun: Sendable {
-    /// This is the command line, such as `wipe lxb001`.
+    /// The command line, such as `wipe lxb001`.
     package var command: String
     package var ending: Ending
-    /// This is how long the simulated dcosforge command took, in virtual time.
+    /// The duration in virtual time.
     package var elapsed: Duration
-    /// The command made this many changes to the simulated world.
+    /// The number of changes to the simulated world.
     package var changes: Int
-    /// The simulated dcosforge command wrote this many entries to the cluster's run journal.
+    /// The number of journal records written.
     package var records: Int
-    /// The simulation's Swift concurrency executor ran this many jobs during this dcosforge
-    /// command. The count is 0 if the command did not finish.
+    /// The number of executor jobs, or 0 if the command did not finish.
     package var jobs = 0
-    /// This is the simulated command's report on its steps. It is nil if the command did not
-    /// finish, or is one that produces no such report.
+    /// The report on the steps, or nil if the command did not finish or produces none.
     package var report: RunReport?
 
     package var isKilled: Bool { if case .killed = ending { true } else { false } }
 
-    /// This is true if the command finished with exit code 0.
     package var succeeded: Bool { if case .ended(.success) = ending { true } else { false } }
   }
 
-  /// This is the scenario that was simulated. It was either generated from a seed or specified by
-  /// the caller.
   package var scenario: Scenario
-  /// These are the results of the dcosforge commands in the simulation, in the order in which they
-  /// ran.
   package var commandRuns: [CommandRun] = []
-  /// These are the progress events of all dcosforge commands in the simulation. The list is empty
-  /// unless the caller asked to keep them.
+  /// The events of all commands, if the caller asked to keep them.
   package var events: [Event] = []
-  /// This describes the violated invariant, or is nil if every invariant held.
+  /// The violated invariant, if any.
   package var violation: String?
-  /// These are the last events in the simulated world before the violation.
+  /// The last events in the simulated world before the violation.
   package var lastEvents: [String] = []
-  /// This is the virtual time that the cluster took to become healthy, or nil if it never did.
+  /// The virtual time that the cluster took to become healthy, or nil if it never did.
   package var timeToHealthy: Duration?
-  /// This counts the invariant checks that were made.
+  /// The number of invariant checks.
   package var checks = 0
-  /// This digest covers every event of the simulation. The same seed gives the same digest on every
-  /// machine.
+  /// A digest of every event, which is the same for a seed on every machine.
   package var digest: UInt64 = 0
 }
 
-/// This summarizes the simulations of a range of seeds.
+/// A summary of the simulations of a range of seeds.
 package struct SeedSummary: Sendable {
-  /// An entry summarizes the simulation of one seed.
   package struct Entry: Sendable {
     package var seed: UInt64
-    /// This says whether the simulation started with no cluster or with a healthy one.
     package var beginning: Scenario.Beginning
-    /// This describes the violated invariant, or is nil if every invariant held.
+    /// The violated invariant, if any.
     package var violation: String?
-    /// This is the virtual time that the cluster took to become healthy, or nil if it never did.
+    /// The virtual time that the cluster took to become healthy, or nil if it never did.
     package var timeToHealthy: Duration?
-    /// This counts the dcosforge commands that ran.
+    /// The number of commands that ran.
     package var runs: Int
-    /// This counts the invariant checks that were made.
+    /// The number of invariant checks.
     package var checks: Int
     package var digest: UInt64
 
@@ -273,7 +248,7 @@ package struct SeedSummary: Sendable {
   }
 
   package let cluster: String
-  /// Each entry summarizes the simulation of one seed. The entries are sorted by seed.
+  /// The entries, sorted by seed.
   package let entries: [Entry]
 
   init(_ cluster: String, _ entries: [Entry]) {
@@ -281,13 +256,9 @@ package struct SeedSummary: Sendable {
     self.entries = entries
   }
 
-  /// This is the entry with the lowest seed that violated an invariant, or nil if none did.
   package var firstViolation: Entry? { entries.first { $0.violation != nil } }
-  /// This counts the seeds for which every invariant held.
   package var passedCount: Int { entries.count { $0.violation == nil } }
 
-  /// Returns a percentile of the time to a healthy cluster, among the simulations that had the
-  /// given starting state.
   package func timeToHealthy(percentile: Int, from beginning: Scenario.Beginning) -> Duration? {
     let times = entries.filter { $0.beginning == beginning }.compactMap(\.timeToHealthy).sorted()
     guard !times.isEmpty else { return nil }

@@ -7,8 +7,7 @@ import ForgePorts
 import ForgeSimulation
 import ForgeSupport
 
-/// Passes the events of one simulated dcosforge command to the invariant checks, and interrupts the
-/// command at the point that the test scenario specifies.
+/// A recorder that passes a command's events to the invariants, and injects its interruption.
 final class RunRecorder: Sendable {
   private let cluster: SimulatedCluster
   private let invariants: Invariants
@@ -34,11 +33,10 @@ final class RunRecorder: Sendable {
     (cancellations, canceller) = AsyncStream<Void>.makeStream()
   }
 
-  /// This counts the records that the simulated dcosforge command has written to its run journal.
+  /// The number of journal records that the command has written.
   var count: Int { records.withLock(\.self) }
 
-  /// These are the events that the simulated command has emitted, or none unless the recorder was
-  /// created with `keepsEvents`.
+  /// The command's events, or none without `keepsEvents`.
   var events: [Event] { kept?.withLock(\.self) ?? [] }
 
   private func receive(_ event: Event) {
@@ -57,8 +55,7 @@ final class RunRecorder: Sendable {
     }
   }
 
-  /// Returns the UUID of the cluster lock (lease) on each hypervisor for the scenario's command
-  /// with this sequence number.
+  /// Returns the UUID of the lease on each hypervisor for the command with this sequence number.
   static func leases(_ number: Int, of spec: ClusterSpec) -> [(hypervisor: String, uuid: String)] {
     spec.hypervisors.enumerated().map { ($1.name, leaseUUID(number + $0 * 1_000_000)) }
   }
@@ -69,9 +66,8 @@ final class RunRecorder: Sendable {
       + String(repeating: "0", count: max(0, 12 - digits.utf8.count)) + digits
   }
 
-  /// Runs `body` as one simulated dcosforge command while holding the cluster's lock (lease) on
-  /// each hypervisor. All commands of a scenario count as using the same state directory, so the
-  /// lock of a killed command is taken over immediately.
+  /// Runs `body` with the lease on each hypervisor. All commands of a scenario count as using the
+  /// same state directory, so a killed command's lease is taken over immediately.
   private func locked(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
@@ -97,9 +93,7 @@ final class RunRecorder: Sendable {
     }
   }
 
-  /// Runs `body` as one simulated dcosforge command while holding the cluster's lock on each
-  /// hypervisor. If the scenario asks for a cancellation, `body` is canceled once it has written
-  /// the specified number of journal records.
+  /// Runs `body` as one command, and cancels it where the scenario says so.
   func run(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
@@ -122,10 +116,9 @@ final class RunRecorder: Sendable {
   }
 }
 
-/// These are the fake SSH keys of a simulated cluster. A node's host key changes each time the node
-/// is wiped.
+/// The fake SSH keys of a simulated cluster. A node's host key changes with its generation.
 final class SimulatedKeys: Sendable {
-  /// Every fake private key contains this marker, so that the invariants can detect a leaked key.
+  /// A marker in every fake private key, so that the invariants can detect a leak.
   static let secret = "REHEARSED PRIVATE KEY"
 
   private let nodes: [NodeName]

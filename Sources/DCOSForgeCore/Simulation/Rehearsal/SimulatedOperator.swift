@@ -4,8 +4,7 @@ import ForgeModel
 import ForgePlanning
 import ForgeSimulation
 
-/// The delegate of a command without a terminal, which tells the invariant checker which losses
-/// the plan showed to the operator.
+/// A delegate without a terminal that tells the invariants which losses the plan showed.
 struct SimulatedOperator: RunDelegate {
   let invariants: Invariants
   let keys: SimulatedKeys

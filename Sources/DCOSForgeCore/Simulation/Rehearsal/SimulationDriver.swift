@@ -9,14 +9,13 @@ import ForgeRedaction
 import ForgeSimulation
 import ForgeSupport
 
-/// This is the saved state of a healthy simulated cluster, from which scenarios can start.
+/// The saved state of a healthy cluster, from which scenarios can start.
 struct HealthyCluster: Sendable {
   let world: SimulatedWorld
   let knowledge: InvariantState
 }
 
-/// Runs the dcosforge commands of one test scenario, one after another, against one simulated
-/// cluster.
+/// A driver that runs the commands of one scenario against one simulated cluster.
 struct SimulationDriver {
   let rehearsal: Rehearsal
   let cluster: SimulatedCluster
@@ -24,14 +23,12 @@ struct SimulationDriver {
   private let keys: SimulatedKeys
   private let began: Moment
   var simulationRun: SimulationRun
-  /// Set this to collect the events of every command in ``simulationRun``.
+  /// Whether ``simulationRun`` collects the events of every command.
   var keepsEvents = false
 
-  /// The driver makes at most this many attempts to bring the cluster up while the injected faults
-  /// are active. Then it removes the faults.
+  /// The number of attempts to bring the cluster up before the faults are removed.
   static let attemptsUnderFaults = 2
-  /// Once the injected faults are removed, `up` must succeed within this virtual time. The limit is
-  /// longer if the cluster file allows little parallelism.
+  /// The virtual time within which `up` must succeed once the faults are removed.
   private var bound: Duration {
     let parallel = rehearsal.spec.parallel
     let nodesAtOnce = min(
@@ -40,8 +37,8 @@ struct SimulationDriver {
     return max(.seconds(2 * 3600), oneByOne / nodesAtOnce)
   }
 
-  /// A simulated command that exceeds these limits counts as never finishing. The limits grow with
-  /// the number of nodes, because a large cluster takes days of virtual time.
+  /// The limits beyond which a command counts as never finishing. They grow with the number of
+  /// nodes, because a large cluster takes days of virtual time.
   private var limits: Simulation.Limits {
     var limits = Simulation.Limits.standard
     limits.virtualTime = max(limits.virtualTime, bound)
@@ -49,8 +46,7 @@ struct SimulationDriver {
     return limits
   }
 
-  /// Creates the simulated world for a scenario. If the scenario needs a healthy cluster and
-  /// `healthyCluster` is nil, it is changed to run `up` on an empty hypervisor.
+  /// Creates the world for a scenario, which becomes an `up` from nothing without `healthyCluster`.
   init(_ rehearsal: Rehearsal, _ scenario: Scenario, _ healthyCluster: HealthyCluster? = nil) {
     self.rehearsal = rehearsal
     keys = SimulatedKeys(rehearsal.spec)
@@ -77,8 +73,7 @@ struct SimulationDriver {
     began = cluster.virtualClock.now
   }
 
-  /// This is a copy of the simulated cluster's state, from which other scenarios can start. It is
-  /// nil if the cluster is not healthy or an invariant was violated.
+  /// A copy of the cluster's state, if it is healthy and no invariant was violated.
   var healthyCluster: HealthyCluster? {
     isUp && simulationRun.violation == nil
       ? HealthyCluster(world: cluster.state, knowledge: invariants.knowledge) : nil
@@ -86,8 +81,7 @@ struct SimulationDriver {
 
   // MARK: scenarios
 
-  /// Runs `up`, interrupting it if the scenario says so, and then runs `up` again. If the first run
-  /// left the cluster healthy, the second must change no node.
+  /// Runs `up` twice. If the first run leaves the cluster healthy, the second must change no node.
   mutating func runUpTwice() {
     up(interruptedBy: simulationRun.scenario.interruption)
     up(changing: isUp ? [] : nil)
@@ -108,8 +102,7 @@ struct SimulationDriver {
     close()
   }
 
-  /// Runs only the command that the scenario tests, without the `up` and `destroy` that normally
-  /// follow it.
+  /// Runs the scenario's command without the `up` and `destroy` that normally follow it.
   mutating func runScenarioCommand() {
     act()
     close()
@@ -134,7 +127,7 @@ struct SimulationDriver {
 
   var isUp: Bool { simulationRun.timeToHealthy != nil }
 
-  /// Runs `up`, and runs it again two minutes later if it was refused while Mesos had no leader.
+  /// Runs `up`, and again two minutes later if it was refused while Mesos had no leader.
   mutating func upAwaitingElection() {
     let isElecting = cluster.read { $0.ensemble.mesosLeader == nil }
     up()
@@ -147,7 +140,6 @@ struct SimulationDriver {
     up()
   }
 
-  /// Runs `up` after the faults were removed, and records a violation unless it succeeds in time.
   mutating func upWithoutFaults() {
     upAwaitingElection()
     guard simulationRun.violation == nil else { return }
@@ -164,8 +156,7 @@ struct SimulationDriver {
     simulationRun.checks = invariants.checks
   }
 
-  /// Runs `diagnose` on the simulated cluster. `edited`, if given, replaces the scenario's cluster
-  /// file and SSH keys.
+  /// Runs `diagnose`, with `edited` in place of the scenario's cluster file and keys if given.
   func diagnose(_ edited: WantedCluster? = nil) throws -> Diagnosis {
     let spec = edited?.spec ?? rehearsal.spec
     let keys = edited?.keys ?? self.keys.current
@@ -196,8 +187,7 @@ struct SimulationDriver {
       invariants: invariants, keys: keys, cluster: cluster)
   }
 
-  /// Runs `up --yes` on the simulated cluster. If `changing` is not nil, `up` must succeed and may
-  /// change only the nodes in that set.
+  /// Runs `up --yes`. If `changing` is not nil, it must succeed and may change only those nodes.
   mutating func up(
     changing: Set<NodeName>? = nil, interruptedBy interruption: Scenario.Interruption? = nil
   ) {
@@ -253,7 +243,6 @@ struct SimulationDriver {
     expectLastCommandSucceeded()
   }
 
-  /// Runs `repair --auto`.
   mutating func repair(interruptedBy interruption: Scenario.Interruption?) {
     let wanted = wanted
     let delegate = delegate
@@ -262,9 +251,8 @@ struct SimulationDriver {
     }
   }
 
-  /// Runs `wipe` on the nodes, and interrupts it if the scenario says so. Without faults or an
-  /// interruption, the wipe must succeed unless it would remove the only master. The wipe and the
-  /// following `up` must not change any other node.
+  /// Runs `wipe`. Without faults or an interruption, it must succeed unless it would remove the
+  /// only master. The wipe and the following `up` must not change any other node.
   private mutating func wipe(_ names: [NodeName], rejoins: Bool) {
     let scenario = simulationRun.scenario
     wipe(names, rejoins ? .cluster(until: .health) : .machines(of: names), scenario.interruption)
@@ -312,8 +300,7 @@ struct SimulationDriver {
     if scenario.faults.faults.isEmpty, scenario.interruption == nil { expectLastCommandSucceeded() }
   }
 
-  /// Runs `destroy`, killing it after the given number of changes, and runs it again if it was
-  /// killed.
+  /// Runs `destroy`, and runs it again if it was killed.
   mutating func destroy(killedAfter changes: Int?, keepingImage: Bool = false) {
     for limit in [changes, nil] {
       destroy(limit.map { .killAtChange($0) }, keepingImage: keepingImage)
@@ -322,7 +309,6 @@ struct SimulationDriver {
     expectLastCommandSucceeded()
   }
 
-  /// Runs `destroy --yes`.
   private mutating func destroy(
     _ interruption: Scenario.Interruption?, keepingImage: Bool = false
   ) {
@@ -350,8 +336,7 @@ struct SimulationDriver {
     simulationRun.violation = "convergence: \(last.command) \(last.outcome)"
   }
 
-  /// Runs one command and records its result. Does nothing if an invariant has already been
-  /// violated.
+  /// Runs one command and records its result, unless an invariant has already been violated.
   mutating func run(
     _ command: String, _ act: Invariants.Act, _ interruption: Scenario.Interruption?,
     _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
@@ -417,8 +402,7 @@ struct SimulationDriver {
 }
 
 extension SimulationRun.CommandRun {
-  /// This describes the result as a phrase that can follow the command's name, such as "was
-  /// killed".
+  /// The result as a phrase that can follow the command's name, such as "was killed".
   package var outcome: String {
     switch ending {
     case .killed: "was killed"

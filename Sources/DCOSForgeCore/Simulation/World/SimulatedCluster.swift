@@ -3,22 +3,22 @@ package import ForgeModel
 package import ForgePorts
 import ForgeSupport
 
-/// This simulates a whole cluster, including its hypervisors, VMs, ZooKeeper, time and faults,
-/// deterministically from a seed. The cluster outlives each run of dcosforge, so a test can call
+/// A whole cluster, with its hypervisors, time and faults, simulated deterministically from a seed.
+/// It outlives each run, so a test can call
 /// ``Simulation/run(on:limits:killAtChanges:killAtJob:_:)`` repeatedly to kill, resume or repeat a
 /// run.
 package final class SimulatedCluster: Sendable {
-  /// An observer inspects the world after each event, and returns a violation to end the run or nil
-  /// to continue. It must use only the world that it receives, and must not call the cluster.
+  /// A check after each event, which returns a violation to end the run. It must use only the world
+  /// that it receives, and must not call the cluster.
   package typealias Observer = @Sendable (WorldEvent, SimulatedWorld) -> String?
 
-  /// This host has enough CPUs and memory for the standard test cluster.
+  /// A host with enough CPUs and memory for the standard test cluster.
   package static let standardHost = HostFacts(
     name: "simulated", version: "simulation", processors: 32, freeMemory: .gibibytes(128),
     offersKVM: true)
 
   package let virtualClock: VirtualClock
-  /// The seed determines every random choice in the simulated world.
+  /// The seed of every random choice in the world.
   package let seed: UInt64
   let timings: SimulationTimings
   private let world: Locked<SimulatedWorld>
@@ -35,7 +35,7 @@ package final class SimulatedCluster: Sendable {
       SimulatedWorld(seed: seed, faults: faults, host: host, timings: timings, cache: cache))
   }
 
-  /// Starts a new simulation from a saved world, in which no run may be in progress.
+  /// Creates a cluster from a saved world, in which no run may be in progress.
   package init(beginningWith world: SimulatedWorld, seed: UInt64, faults: FaultPlan) {
     self.seed = seed
     timings = world.timings
@@ -48,13 +48,11 @@ package final class SimulatedCluster: Sendable {
   // MARK: adapters for operations
 
   package var clock: any ForgeClock { virtualClock }
-  /// This connection to the simulated hypervisor is valid only until the current dcosforge run
-  /// ends.
+  /// A connection to the hypervisor, which is valid only during the current run.
   package var hypervisor: any Hypervisor {
     SimulatedHypervisor(cluster: self, run: read { $0.run })
   }
-  /// Returns connections to the cluster file's hypervisors, which are valid only during the current
-  /// run.
+  /// Returns connections to the hypervisors, which are valid only during the current run.
   package func hypervisors(of spec: ClusterSpec) -> Hypervisors {
     let run = read { $0.run }
     return Hypervisors(
@@ -62,16 +60,15 @@ package final class SimulatedCluster: Sendable {
         ($0.name, SimulatedHypervisor(cluster: self, run: run, name: $0.name))
       })
   }
-  /// This simulated SSH client can log in to every node, and is valid only during the current
-  /// dcosforge run.
+  /// A shell that can log in to every node, and is valid only during the current run.
   package var shell: any RemoteShell { SimulatedShell(cluster: self, run: read { $0.run }) }
 
-  /// Returns a shell for the current run that can log in only to the nodes that authorize this key.
+  /// Returns a shell for the current run that can log in only where this key is authorized.
   package func shell(identity: KeyPair) -> any RemoteShell {
     SimulatedShell(cluster: self, run: read { $0.run }, identity: identity.publicKey)
   }
 
-  /// Builds a seed image for simulated guests by concatenating the files as plain text.
+  /// Builds a seed image by concatenating the files as plain text.
   @Sendable package static func buildSeed(
     _ files: [String: String]
   ) async throws(ForgeError) -> [UInt8] {
@@ -81,10 +78,8 @@ package final class SimulatedCluster: Sendable {
 
   // MARK: inspecting the world and injecting faults
 
-  /// This is a copy of the world's current state.
   package var state: SimulatedWorld { world.withLock { $0 } }
 
-  /// Adds an observer that is called after every later event.
   package func observe(_ observer: @escaping Observer) {
     world.withLock { $0.observers.append(observer) }
   }
@@ -99,7 +94,6 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Removes all pending and persistent faults.
   package func removeFaults() {
     change { world in
       world.faults = []
@@ -107,7 +101,6 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Removes one pending or persistent fault, such as blocked ports.
   package func remove(_ fault: Fault) {
     change { world in
       world.faults.removeAll { $0 == fault }
@@ -115,14 +108,11 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Adds a domain that the cluster does not own to the hypervisor.
   package func plantForeign(domain record: DomainRecord) {
     change { $0.domains[record.uuid] = SimulatedWorld.Domain(record: record) }
   }
 
-  /// Boots the machines that the cluster file lists as already existing, and authorizes the Ed25519
-  /// `keys` on them. If `areAdopted` is true, the machines already record that they belong to the
-  /// cluster.
+  /// Boots the existing machines, and authorizes the Ed25519 `keys` on them.
   package func startExistingMachines(
     of spec: ClusterSpec, lettingIn keys: [[UInt8]] = [], areAdopted: Bool = false
   ) {
@@ -139,7 +129,6 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Adds a network that the cluster does not own to the hypervisor.
   package func plantForeign(network definition: NetworkDefinition, isActive: Bool = true) {
     change {
       $0.networks[definition.uuid] = SimulatedWorld.Network(
@@ -147,7 +136,6 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Adds a storage pool that the cluster does not own to the hypervisor.
   package func plantForeign(
     pool definition: PoolDefinition, on hypervisor: String = "", isActive: Bool = true,
     volumes: [VolumeDefinition] = []
@@ -160,8 +148,8 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Kills the current run as `kill -9` would, so that its calls have no further effect. An event
-  /// sink or a test may call this method, but an ``Observer`` must not.
+  /// Kills the current run as `kill -9` would. An event sink or a test may call it, but an
+  /// ``Observer`` must not.
   package func killRun() {
     change { $0.killRun() }
   }
@@ -197,7 +185,6 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Sleeps for a random duration in the range.
   func pause(within range: ClosedRange<Duration>) async throws(ForgeError) {
     let time = world.withLock { $0.draw.duration(in: range) }
     try await sleep(until: virtualClock.now.advanced(by: time))
@@ -225,7 +212,6 @@ package final class SimulatedCluster: Sendable {
 }
 
 extension SimulatedWorld {
-  /// Throws if the calling run has ended or was killed.
   func requireLiveRun(_ caller: Int) throws(ForgeError) {
     guard isRunAlive, caller == run else {
       throw ForgeError(

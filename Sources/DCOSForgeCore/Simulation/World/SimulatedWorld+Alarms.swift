@@ -3,8 +3,7 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 extension SimulatedWorld {
-  /// Performs a scheduled event. An event for a node is dropped if the node has stopped or rebooted
-  /// since it was scheduled.
+  /// Performs a scheduled event, unless its node has stopped or rebooted since.
   mutating func perform(_ alarm: Alarm) {
     switch alarm.kind {
     case .election(let round): elect(round: round)
@@ -42,8 +41,7 @@ extension SimulatedWorld {
 
   // MARK: booting
 
-  /// Boots the node on `disk`. Its sshd starts after `time`, or after a random delay if `time` is
-  /// nil.
+  /// Boots the node on `disk`. Its sshd starts after `time`, or else after a random delay.
   mutating func boot(_ disk: String, in time: Duration? = nil) {
     guard var node = machines[disk] else { return }
     node.boots += 1
@@ -89,9 +87,8 @@ extension SimulatedWorld {
     groupsToWake.append(node.group)
   }
 
-  /// Synchronizes the node's clock if one of its time servers responds, and otherwise retries
-  /// later. A server that is a node of the cluster responds only if it is running and configured to
-  /// serve time.
+  /// Synchronizes the clock if a time server responds, and otherwise retries later. A node of the
+  /// cluster responds only if it runs and is configured to serve time.
   private mutating func synchroniseClock(_ disk: String) {
     guard let node = machines[disk], !faults.contains(.clockNeverSyncs(node.name)) else { return }
     let servers = node.time?.servers ?? []

@@ -3,8 +3,7 @@ import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// This value is the complete state of a simulated world, which only ``SimulatedCluster`` changes.
-/// Observers and tests can read it. Every delayed event is stored as an alarm in its agenda.
+/// The complete state of a simulated world, which only ``SimulatedCluster`` changes.
 package struct SimulatedWorld: Sendable {
   struct Network: Sendable {
     var definition: NetworkDefinition
@@ -14,13 +13,13 @@ package struct SimulatedWorld: Sendable {
   struct Pool: Sendable {
     struct Volume: Sendable {
       var definition: VolumeDefinition
-      /// A simulated volume's content is stored only if it was uploaded from memory, so that guests
-      /// can read their seed images.
+      /// The content, stored only if it was uploaded from memory, so that guests can read their
+      /// seeds.
       var content: [UInt8] = []
-      /// This is true if the node has since written to a copy of this volume on another hypervisor.
+      /// Whether the node has since written to a copy of this volume on another hypervisor.
       var isOutdated = false
       var modified: Int64?
-      /// This is the content of a data disk, or nil while the disk has no file system.
+      /// The content of a data disk, or nil while it has no file system.
       var fileSystem: SimulatedFileSystem?
 
       var record: VolumeRecord {
@@ -34,19 +33,18 @@ package struct SimulatedWorld: Sendable {
     var hypervisor = ""
     var isActive: Bool
     var volumes: [String: Volume] = [:]
-    /// This is true if all pools with this name share one NFS directory. `volumes` is then this
-    /// hypervisor's possibly stale view of that directory.
+    /// Whether all pools with this name share one NFS directory. `volumes` is then this
+    /// hypervisor's possibly stale view of it.
     var isShared = false
     var isFull = false
   }
 
-  /// This is a libvirt domain. `definition` is nil for a domain that dcosforge did not define.
+  /// A libvirt domain. `definition` is nil if dcosforge did not define it.
   struct Domain: Hashable, Sendable {
     var record: DomainRecord
     var definition: DomainDefinition?
 
-    /// This identifies the domain's system disk in `SimulatedWorld.machines`, and is nil for a
-    /// domain that dcosforge did not define.
+    /// The key of the system disk in `SimulatedWorld.machines`, if dcosforge defined the domain.
     var disk: String? {
       definition.map {
         SimulatedWorld.volume($0.diskVolume, in: $0.pool, on: record.hypervisor)
@@ -54,7 +52,7 @@ package struct SimulatedWorld: Sendable {
     }
   }
 
-  /// This collection indexes the domains by UUID, name, system disk and network interfaces.
+  /// The domains, indexed by UUID, name, system disk and network interfaces.
   struct Domains: Sendable {
     private var byUUID: [String: Domain] = [:]
     private var names: [String: String] = [:]
@@ -89,14 +87,13 @@ package struct SimulatedWorld: Sendable {
     var values: some Collection<Domain> { byUUID.values }
   }
 
-  /// An alarm is an event that is scheduled for a future moment.
+  /// An event that is scheduled for a future moment.
   struct Alarm: Comparable, Sendable {
     enum Kind: Sendable, Hashable {
       case listens, cloudInitEnds, clockSyncs, shutsDown
       case generationEnds, installationEnds, upgradeEnds, settles
       case registers
-      /// These delayed events carry the moment when Exhibitor was started, so that restarting
-      /// Exhibitor invalidates them.
+      /// Events that carry the moment of Exhibitor's start, so that a restart invalidates them.
       case zooKeeperStarts(Moment), exhibitorPolls(Moment)
       case election(round: Int), follows(round: Int), mesosElection(round: Int)
       case secondLeaderEnds, flaps(round: Int)
@@ -105,12 +102,10 @@ package struct SimulatedWorld: Sendable {
 
     var moment: Moment
     var kind: Kind
-    /// `disk` and `boot` identify the node and the boot that scheduled this delayed event. A later
-    /// boot cancels the event.
+    /// The node that scheduled the event. A later boot than `boot` cancels it.
     var disk: String?
     var boot = 0
-    /// This sequence number orders simulated events that are due at the same moment by when they
-    /// were scheduled.
+    /// A sequence number that orders the events that are due at the same moment.
     var number = 0
 
     static func < (one: Alarm, other: Alarm) -> Bool {
@@ -119,77 +114,68 @@ package struct SimulatedWorld: Sendable {
   }
 
   package internal(set) var now = Moment(sinceStart: .zero)
-  /// The trace lists every event of the simulation so far.
+  /// Every event of the simulation so far.
   package internal(set) var trace: [WorldEvent] = []
-  /// This counts the changes that dcosforge has made on the hypervisors and inside the nodes.
-  /// Reads, connections, leases, and tasks that found nothing to do are not counted.
+  /// The number of changes that dcosforge has made on the hypervisors and nodes. Reads,
+  /// connections, leases, and tasks that found nothing to do are not counted.
   package internal(set) var changes = 0
-  /// This is the state of ZooKeeper, Exhibitor and Mesos.
   package internal(set) var ensemble = SimulatedEnsemble()
-  /// This contains the faults that have not been triggered yet, and the faults that persist.
+  /// The faults that have not been triggered yet, and those that persist.
   package internal(set) var faults: [Fault]
   /// Whether any node may have ``SimulatedNode/outages``, which spares most runs the search.
   var hasUnitOutages = false
-  /// The clocks of all nodes are ahead of the workstation's clock by this many milliseconds.
+  /// The milliseconds by which all nodes' clocks are ahead of the workstation's.
   package var clockOffset: Int64 = 0
 
-  /// The current simulation started at this moment.
+  /// The moment at which the current simulation started.
   private(set) var beginning = Moment(sinceStart: .zero)
   private(set) var seed: UInt64
   var timings: SimulationTimings
   var host: HostFacts
   var marathon = SimulatedMarathon()
   var networks: [String: Network] = [:]
-  /// These network bridges exist on every hypervisor.
+  /// The network bridges that exist on every hypervisor.
   var bridges: Set<String> = ["br0"]
   var pools: [String: Pool] = [:]
-  /// These pools are no longer defined, but their directories remain. The key is the directory's
-  /// path.
+  /// The undefined pools whose directories remain, by path.
   var undefinedPools: [String: Pool] = [:]
   var domains = Domains()
-  /// Migrations have left these domain definitions on their source hosts.
+  /// The domain definitions that migrations have left on their source hosts.
   var migrationLeftovers: [DomainRecord] = []
-  /// A client has the console open on each of the domains with these UUIDs.
+  /// The UUIDs of the domains whose console a client has open.
   var consoles: Set<String> = []
-  /// This maps each domain's UUID to its snapshots.
+  /// The snapshots, by domain UUID.
   var snapshots: [String: [Snapshot]] = [:]
-  /// This is the libvirt domain that was undefined most recently.
+  /// The domain that was undefined most recently.
   var undefined: Domain?
-  /// This maps UUIDs to leases. In libvirt a lease is a domain, but the simulation stores leases
-  /// separately.
+  /// The leases, by UUID. In libvirt a lease is a domain, but the simulation stores them apart.
   var leases: [String: HeldLease] = [:]
-  /// This maps the key of each system disk, in the form `pool/volume`, to the state of the guest on
-  /// it.
+  /// The guests, by the key of their system disk, in the form `pool/volume`.
   var machines: [String: SimulatedNode] = [:]
-  /// These two dictionaries map an existing node's name and its address to the key of its system
-  /// disk.
   private var disksByName: [NodeName: String] = [:]
   private var disksByAddress: [IPv4Address: String] = [:]
-  /// The agenda contains the scheduled events, with the earliest first.
   private var agenda = Heap<Alarm>()
   private var alarmCount = 0
   var draw: SeededGenerator
   var digest = TraceDigest()
-  /// This is the number of the current run of dcosforge. Calls from earlier runs are refused.
+  /// The number of the current run. Calls from earlier runs are refused.
   var run = 0
   package var isRunAlive = false
-  /// The simulated dcosforge run is killed as soon as `changes`, the total number of changes to the
-  /// hypervisors and nodes, reaches this number. That total includes the changes of earlier runs.
+  /// The value of `changes` at which the run is killed. It includes the changes of earlier runs.
   var killAtChanges: Int?
   package var hypervisorCalls = 0
-  /// This counts the hypervisor calls for each operation name.
+  /// The number of hypervisor calls, by operation.
   package internal(set) var calls: [String: Int] = [:]
   var uploads = 0
   package var volumesMade = 0
   var observers: [SimulatedCluster.Observer] = []
   var violation: String?
-  /// This contains the journal lines of all nodes in chronological order.
+  /// The journal lines of all nodes, in chronological order.
   var journal: [JournalLine] = []
-  /// The sleeping tasks in these clock groups are woken once the world's lock is released.
+  /// The clock groups to wake once the world's lock is released.
   var groupsToWake: [Int] = []
 
-  /// This caches the output of simulated node scripts, and is shared with every simulated world
-  /// that starts from this one.
+  /// The cache of script output, which every world that starts from this one shares.
   let cache: OutputCache
 
   init(
@@ -205,8 +191,7 @@ package struct SimulatedWorld: Sendable {
     schedulePowerCuts(faults.faults)
   }
 
-  /// Keeps the simulated hypervisors and nodes, but resets the trace, counters, faults and random
-  /// generators for a new simulation.
+  /// Resets the trace, counters, faults and random generators, but keeps the hypervisors and nodes.
   mutating func begin(seed: UInt64, faults: FaultPlan) {
     self.seed = seed
     self.faults = faults.faults
@@ -226,7 +211,6 @@ package struct SimulatedWorld: Sendable {
     schedulePowerCuts(faults.faults)
   }
 
-  /// Schedules the simulated power cut of each `powersOff` fault.
   mutating func schedulePowerCuts(_ faults: [Fault]) {
     for case .powersOff(let node, let time) in faults {
       let moment = max(now, beginning.advanced(by: time))
@@ -236,12 +220,12 @@ package struct SimulatedWorld: Sendable {
 
   // MARK: reading
 
-  /// These are the nodes whose machines exist, sorted by name.
+  /// The nodes whose machines exist, sorted by name.
   package var nodes: [SimulatedNode] {
     machines.values.filter { $0.exists }.sorted { ($0.name, $0.disk) < ($1.name, $1.disk) }
   }
 
-  /// Returns the state of the named node, or nil if its VM does not exist or has never booted.
+  /// Returns the named node, or nil if its VM does not exist or has never booted.
   package func node(_ name: NodeName) -> SimulatedNode? {
     disksByName[name].flatMap { machines[$0] }
   }
@@ -254,14 +238,13 @@ package struct SimulatedWorld: Sendable {
 
   // MARK: machines
 
-  /// Stores the node, and indexes it by name and address.
   mutating func add(_ node: SimulatedNode) {
     machines[node.disk] = node
     disksByName[node.name] = node.disk
     if let address = node.address { disksByAddress[address] = node.disk }
   }
 
-  /// Marks the node as no longer existing, but keeps the state on its disk.
+  /// Marks the node as nonexistent, but keeps the state on its disk.
   mutating func markNonexistent(_ disk: String) {
     guard let node = machines[disk] else { return }
     machines[disk]?.exists = false
@@ -298,8 +281,7 @@ package struct SimulatedWorld: Sendable {
     }
   }
 
-  /// Records an event that counts as a change by dcosforge, and kills the run if it has reached
-  /// `killAtChanges`.
+  /// Records an event that counts as a change, and kills the run if it has reached `killAtChanges`.
   mutating func change(_ kind: WorldEvent.Kind) {
     changes += 1
     emit(kind)
@@ -313,7 +295,7 @@ package struct SimulatedWorld: Sendable {
     emit(.runKilled(run))
   }
 
-  /// Removes and returns the first matching fault, and records an event that it has occurred.
+  /// Removes and returns the first matching fault, and records that it has occurred.
   mutating func triggerFault(where matches: (Fault) -> Bool) -> Fault? {
     guard let index = faults.firstIndex(where: matches) else { return nil }
     let fault = faults.remove(at: index)
@@ -336,7 +318,6 @@ package struct SimulatedWorld: Sendable {
     schedule(kind, after: delay ?? draw.duration(in: range), disk: disk)
   }
 
-  /// This is the moment of the next scheduled event, or nil if there is none.
   var nextMoment: Moment? { agenda.first?.moment }
 
   private mutating func enqueue(_ alarm: Alarm) {
@@ -346,8 +327,7 @@ package struct SimulatedWorld: Sendable {
     agenda.insert(alarm)
   }
 
-  /// Advances virtual time to `moment`, and performs all events that are due, in chronological
-  /// order.
+  /// Advances virtual time to `moment`, and performs the events that are due, in order.
   mutating func advance(to moment: Moment) {
     while let alarm = agenda.first, alarm.moment <= moment {
       _ = agenda.removeFirst()

@@ -3,64 +3,54 @@ package import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// An event records a change in the simulated world, or an interaction with it.
+/// A change in the simulated world, or an interaction with it.
 package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
   package var moment: Moment
   package var kind: Kind
 
   package enum Kind: Hashable, Sendable {
-    /// A run of dcosforge started. Runs are numbered from 1.
+    /// The start of a run. Runs are numbered from 1.
     case runStarted(Int)
     case runKilled(Int)
-    /// An operation changed an object on a hypervisor. `verb` names the operation, such as
-    /// `create-volume`.
+    /// A change of an object on a hypervisor, by an operation such as `create-volume`.
     case hypervisor(verb: String, object: String)
-    /// A hypervisor call failed because of an injected fault.
+    /// A hypervisor call that failed because of an injected fault.
     case hypervisorFailed(verb: String, object: String)
-    /// The node began to boot.
     case booting(NodeName)
-    /// The node's sshd began to accept connections.
+    /// The start of the node's sshd.
     case listening(NodeName)
-    /// The node's VM powered off.
     case powerOff(NodeName)
-    /// These volumes of the node were permanently lost by accident.
+    /// The accidental and permanent loss of these volumes.
     case volumesLost(NodeName, [String])
-    /// An SSH connection to the node was opened.
+    /// A new SSH connection.
     case connected(NodeName)
-    /// An SSH connection to the node was dropped.
+    /// A dropped SSH connection.
     case dropped(NodeName)
-    /// A file was uploaded to the node.
     case uploaded(NodeName, path: String)
     case taskStarted(NodeName, NodeTask)
     case taskFinished(NodeName, TaskKind, CommandResult.Status)
-    /// A script of dcosforge changed something on the node. The string says what it changed.
+    /// A change that a script made on the node, and what it changed.
     case changed(NodeName, String)
-    /// DC/OS was stopped on the node for an upgrade.
+    /// The stop of DC/OS for an upgrade.
     case upgrade(NodeName)
-    /// The installation state of DC/OS on the node changed.
+    /// A change of the installation state.
     case dcos(NodeName, DCOSState)
-    /// The ZooKeeper ensemble's leader or its serving members changed.
+    /// A change of the ZooKeeper leader or the serving members.
     case ensemble(leader: NodeName?, serving: [NodeName])
-    /// The node's Exhibitor polled the ensemble and saw a change. `serving` counts the members that
-    /// it sees serving.
+    /// A poll by the node's Exhibitor that saw a change, and the number of members serving.
     case exhibitor(NodeName, serving: Int)
-    /// The leading Mesos master changed.
     case mesosLeader(NodeName?)
-    /// The agent registered with the Mesos leader.
     case registered(NodeName)
-    /// The Mesos leader marked the agent as gone.
+    /// An agent that the Mesos leader marked as gone.
     case deregistered(NodeName)
-    /// An injected fault occurred.
     case fault(Fault)
   }
 
-  /// The description is one line with the virtual time in milliseconds and the event.
   package var description: String { "\(moment.sinceStart.wholeMilliseconds)ms \(kind.line)" }
 }
 
 extension WorldEvent.Kind {
-  /// This one-line description is identical in every process, so it can be part of the trace's
-  /// digest.
+  /// A line that is identical in every process, so that it can be part of the trace's digest.
   var line: String {
     switch self {
     case .runStarted(let number): "run \(number) starts"

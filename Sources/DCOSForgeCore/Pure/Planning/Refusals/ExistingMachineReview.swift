@@ -3,14 +3,12 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// This review checks machines that dcosforge did not create before it changes them, because they
-/// may be in use for other work.
+/// A review of machines that dcosforge did not create, which may be in use for other work.
 struct ExistingMachineReview {
   let spec: ClusterSpec
   let nodeStates: [NodeState]
 
-  /// These refusals name each operator-provided machine that `adopt` has not claimed as its node,
-  /// that is a clone of another node, or that runs other workloads.
+  /// The refusals for machines that are not adopted, are clones, or run other workloads.
   var inspectionRefusals: [ForgeError] {
     let owners = machinesByID
     return nodeStates.flatMap { nodeState -> [ForgeError] in
@@ -46,8 +44,7 @@ struct ExistingMachineReview {
     }
   }
 
-  /// This groups the existing machines by machine ID. In each group, the machines that have DC/OS
-  /// installed come first.
+  /// The machines by machine ID, with the installed ones first in each group.
   private var machinesByID: [String: [NodeState]] {
     let known = nodeStates.filter { $0.facts?.machine?.id.isEmpty == false }
     let ordered = [true, false].flatMap { runs in known.filter { $0.facts?.dcos.isFinished == runs }
@@ -55,8 +52,8 @@ struct ExistingMachineReview {
     return Dictionary(grouping: ordered) { $0.facts?.machine?.id ?? "" }
   }
 
-  /// These warnings name the installed machines that share a machine ID. Such machines are not
-  /// refused, because DC/OS runs on them and a new ID would need a reboot.
+  /// The warnings about installed machines that share a machine ID. They are not refused, because
+  /// DC/OS runs on them and a new ID would need a reboot.
   var cloneWarnings: [String] {
     machinesByID.values.map { $0.filter { $0.facts?.dcos.isFinished == true } }
       .filter { $0.count > 1 }
@@ -97,8 +94,7 @@ struct ExistingMachineReview {
     return reasons
   }
 
-  /// This refusal explains why an imported cluster can be inspected but not managed. It is nil if
-  /// the cluster can be managed.
+  /// The reason why an imported cluster can be inspected but not managed, if any.
   var unsupportedRefusal: ForgeError? {
     guard spec.imported != nil else { return nil }
     if let unsupported = spec.unsupported { return unsupported }

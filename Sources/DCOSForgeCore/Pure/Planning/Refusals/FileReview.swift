@@ -39,7 +39,6 @@ extension LocalArtifact {
       disposition: .final)
   }
 
-  /// Returns the image tag without Docker's default registry, namespace and `:latest` suffix.
   private static func shortTag(_ tag: String) -> Substring {
     let name = tag.trimmingPrefix("index.docker.io/").trimmingPrefix("docker.io/")
       .trimmingPrefix("library/")
@@ -47,16 +46,14 @@ extension LocalArtifact {
   }
 }
 
-/// This review decides which errors in the input files, such as the image and the installer, block
-/// a plan.
+/// A review of the errors in input files, such as the image and the installer.
 struct FileReview {
   let blueprint: Blueprint
   let placement: Placement
   let nodeStates: [NodeState]
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// Returns the errors of the input files: as refusals if the plan would start to use the file,
-  /// and otherwise as warnings.
+  /// Returns each error as a refusal if the plan starts to use the file, or else as a warning.
   func checks(
     _ steps: [PlannedStep], _ planned: [NodeState]
   ) -> (refusals: [ForgeError], warnings: [String]) {
@@ -96,8 +93,7 @@ struct FileReview {
     return (refusals, warnings)
   }
 
-  /// This is true if a node that the plan keeps was installed from the current installer with the
-  /// current `dcos.version`.
+  /// Whether a node that the plan keeps was installed from this installer and `dcos.version`.
   private var isInstallerInUse: Bool {
     guard blueprint.wanted.installer.damage == nil else { return false }
     let installer = GenerationInputs(text: blueprint.generation.inputs)[GenerationInputs.installer]

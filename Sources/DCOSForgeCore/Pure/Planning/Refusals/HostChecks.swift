@@ -2,20 +2,17 @@ import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// This is the result of checking one thing that the cluster's VMs need from a hypervisor. `plan`
-/// shows the refusals and warnings. If there are none, `doctor` shows the values that were
-/// compared.
+/// The result of checking one thing that the cluster's VMs need from a hypervisor.
 package struct HostCheck: Hashable, Sendable {
-  /// `doctor` prints the raw values as the names of the checks.
+  /// The subject of a check. `doctor` prints the raw value as its name.
   package enum Kind: String, CaseIterable, Sendable {
     case network, pool, memory, processors, disk, kvm
   }
 
   package let kind: Kind
-  /// This describes the values that the check compared, such as the needed and the free memory.
+  /// The values that were compared, which `doctor` shows if there is no refusal or warning.
   package var seen: String
-  /// This is false if the values that the check compares could not be read, as with an inactive
-  /// storage pool.
+  /// Whether the values could be read. Those of an inactive pool cannot.
   package var isKnown = true
   package var refusals: [ForgeError] = []
   package var warnings: [String] = []
@@ -26,13 +23,12 @@ package struct HostCheck: Hashable, Sendable {
   }
 }
 
-/// This type checks that the hypervisors can support the VMs that a plan creates or starts.
+/// The checks that the hypervisors can run the VMs that a plan creates or starts.
 struct HostChecks {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
   private var spec: ClusterSpec { inventory.spec }
 
-  /// Returns the reasons why the hypervisors cannot run these nodes' VMs.
   func refusals(starting nodeStates: [NodeState]) -> [ForgeError] {
     Set(nodeStates.map { inventory.placement[$0.node.name] }).sorted().flatMap {
       checks(nodeStates, on: $0).flatMap(\.refusals)
@@ -80,8 +76,6 @@ struct HostChecks {
     ]
   }
 
-  /// Returns the refusals for network or pool names that are already in use, and for overlapping
-  /// subnets.
   func sharedRefusals(on name: String) -> [ForgeError] {
     guard let found = inventory.hypervisors[name],
       let hypervisor = spec.hypervisors.first(where: { $0.name == name })
@@ -143,8 +137,7 @@ struct HostChecks {
     return check
   }
 
-  /// Returns warnings about bridge and MTU faults that would leave running VMs unreachable even
-  /// after the plan has run.
+  /// Returns warnings about bridge and MTU faults that cut off running VMs even after the run.
   private func bridgeWarnings(_ found: ObservedHypervisor, on name: String) -> [String] {
     guard let network = found.networks.first(where: { $0.uuid == blueprint.network?.uuid }),
       network.isActive
@@ -233,8 +226,8 @@ struct HostChecks {
     return check
   }
 
-  /// Adds a warning or a refusal to `check` if the existing pool is not in `hypervisor.pool_path`.
-  /// A pool cannot move, because disks refer to their backing files by path.
+  /// Adds a warning or a refusal to `check` if the pool is not in `hypervisor.pool_path`. A pool
+  /// cannot move, because disks refer to their backing files by path.
   private func comparePoolPath(
     on host: HypervisorSpec, _ facts: HostFacts, _ check: inout HostCheck
   ) {
@@ -260,8 +253,7 @@ struct HostChecks {
   }
 
   /// Returns the remedies that define or start a pool for data disks. The operator must supply the
-  /// directory of an undefined pool, because dcosforge does not manage such pools or record their
-  /// paths.
+  /// directory, because dcosforge does not manage such pools or record their paths.
   private func activationRemedies(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec)
     -> [Remedy]
   {
@@ -275,8 +267,8 @@ struct HostChecks {
     ]
   }
 
-  /// Returns a refusal if another pool has the name or directory of the cluster's pool. Such a pool
-  /// prevents the cluster's pool from being defined, and may hide the cluster's disks.
+  /// Returns a refusal if another pool has the name or directory of the cluster's pool. It prevents
+  /// the cluster's pool from being defined, and may hide the cluster's disks.
   func poolConflict(on host: HypervisorSpec) -> ForgeError? {
     let identity = blueprint.identity
     guard inventory.pool(on: host.name) == nil, let found = inventory.hypervisors[host.name] else {
@@ -459,8 +451,8 @@ extension HypervisorSpec {
 }
 
 extension ObservedHypervisor {
-  /// Returns the pool's contents, or nil if they are unknown. libvirt cannot list an inactive pool,
-  /// but dcosforge may have seen that the directory of a local pool is empty.
+  /// Returns the pool's contents, if known. libvirt cannot list an inactive pool, but the directory
+  /// of a local one may have been seen to be empty.
   func knownContents(of pool: PoolRecord) -> PoolContents? {
     guard poolContents == nil, pool.isKnownEmpty else { return poolContents }
     return PoolContents(

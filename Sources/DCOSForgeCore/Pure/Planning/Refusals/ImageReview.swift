@@ -1,9 +1,9 @@
 import ForgeModel
 import ForgeSupport
 
-/// Refuses a plan if the cluster file names another base image than the VMs use, because the change
-/// may be an accident. Once the operator has begun to move nodes to the new image, a VM on another
-/// image only gets a warning, because the only master of a cluster can never get a new system disk.
+/// A review that refuses a changed base image, because the change may be an accident. Once nodes
+/// have begun to move to the new image, a VM on another image only gets a warning, because the only
+/// master of a cluster can never get a new system disk.
 struct ImageReview {
   let inventory: ClusterInventory
   let nodeStates: [NodeState]
@@ -36,8 +36,7 @@ struct ImageReview {
       }
   }
 
-  /// Returns the command that gives the node a new system disk from the wanted base image, or nil
-  /// for a cluster's only master, which cannot get one.
+  /// Returns the command that gives the node a new system disk, or nil for the only master.
   private func reimageRemedy(_ metadata: VMMetadata, naming name: String) -> Remedy? {
     if metadata.role == .master, inventory.spec.nodes(.master).count == 1 { return nil }
     return metadata.role.isAgent && !metadata.dataDisks.isEmpty ? .reimage(name) : .wipe(name)

@@ -1,8 +1,7 @@
 import ForgeModel
 
-/// This type checks the hosts' network interfaces for problems that affect the VMs that are about
-/// to start. libvirt's udev backend reports neither a bridge's addresses nor whether it is up, so
-/// these facts are known only for the workstation.
+/// The checks of the hosts' network interfaces. A bridge's addresses and whether it is up are known
+/// only for the workstation, because libvirt's udev backend reports neither.
 struct InterfaceChecks {
   let inventory: ClusterInventory
   private var spec: ClusterSpec { inventory.spec }
@@ -11,9 +10,8 @@ struct InterfaceChecks {
     inventory.blueprint.wanted.workstation?.interfaces ?? [:]
   }
 
-  /// Returns a refusal for each starting node whose address belongs to a hypervisor or the
-  /// workstation. The VM would compete with that host for the address, and dcosforge would connect
-  /// to the host instead of the VM.
+  /// Returns a refusal for each node that has the address of a hypervisor or the workstation. The
+  /// VM would compete for the address, and dcosforge would connect to the host instead.
   func hostAddressRefusals(_ starting: [NodeSpec]) -> [ForgeError] {
     var holders: [IPv4Address: String] = [:]
     for hypervisor in spec.hypervisors {

@@ -1,24 +1,22 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This review applies to a node whose VM was removed but whose disks were kept. It compares the
-/// node's settings in the cluster file with those of its last VM.
+/// A comparison of a node that has kept disks with the settings of its last VM.
 struct KeptDiskReview {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
   private var spec: ClusterSpec { inventory.spec }
   private var request: Request { inventory.request }
 
-  /// Returns the disks, on all hypervisors, that the node has used since its latest wipe and that
-  /// no longer have a VM.
+  /// Returns the kept disks of the node's current generation, on all hypervisors.
   private func disks(of node: NodeSpec) -> [KeptDisk] {
     inventory.keptDisksByNode[node.name, default: []].filter {
       $0.generation == blueprint.generation(node)
     }
   }
 
-  /// Returns the metadata of the node's last VM, or nil if nothing records it. If only the seed
-  /// image is left, the values that it lacks are taken from the cluster file.
+  /// Returns the metadata of the node's last VM. If only the seed image is left, the values that it
+  /// lacks come from the cluster file.
   private func formerMetadata(of node: NodeSpec) -> VMMetadata? {
     if let metadata = disks(of: node).compactMap(\.metadata).first { return metadata }
     guard let seed = disks(of: node).compactMap(\.seed).first else { return nil }
@@ -34,8 +32,8 @@ struct KeptDiskReview {
     return metadata
   }
 
-  /// Returns the metadata for a new VM that uses the disks of the node's former VM. The metadata
-  /// names only the SSH keys that the system disk is known to have.
+  /// Returns the metadata for a new VM on the node's kept disks. It names only the SSH keys that
+  /// the system disk is known to have.
   func restoredMetadata(of node: NodeSpec, from current: VMMetadata? = nil) -> VMMetadata {
     var metadata = blueprint.metadata(node)
     // The reused system disk has already booted once. If it is a master's disk, that master may
@@ -70,8 +68,6 @@ struct KeptDiskReview {
     return metadata
   }
 
-  /// Returns the differences between the node's former VM and the cluster file that can be applied
-  /// only by giving the node new disks.
   private func changesRequiringReimage(of node: NodeSpec) -> [MachineChange] {
     guard var former = formerMetadata(of: node) else { return [] }
     // Ignore a data disk that was both deleted and removed from the cluster file.
@@ -87,9 +83,8 @@ struct KeptDiskReview {
     }
   }
 
-  /// Returns true if a node may be restored from the disks of its former VM although those disks
-  /// lack this change from the cluster file. The node still works with the old setting, and the
-  /// other nodes may already have the new one.
+  /// Returns whether a node may be restored from kept disks that lack this change. The node still
+  /// works with the old setting, and the other nodes may already have the new one.
   private func isTolerated(_ change: MachineChange) -> Bool {
     change.part == .disk || change.part == .image
       || change.part == .login
@@ -104,7 +99,6 @@ struct KeptDiskReview {
     }
   }
 
-  /// Returns a refusal if a new VM must not use the disks that the node's former VM left behind.
   func keptDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     let overlaid = disks(of: node).compactMap { disk in
@@ -188,9 +182,8 @@ struct KeptDiskReview {
     }
   }
 
-  /// Returns a refusal if a disk of the node's former VM exists in several copies that may differ.
-  /// A migration that copies storage leaves the old files behind. Identical entries are accepted,
-  /// because hypervisors that share a pool each list the same file.
+  /// Returns a refusal if a kept disk has copies that may differ, as after a migration that copies
+  /// storage. Identical entries pass, because hypervisors that share a pool list the same file.
   private func duplicateDiskRefusal(_ node: NodeSpec) -> ForgeError? {
     let copies = Dictionary(grouping: disks(of: node), by: \.id.name).sorted { $0.key < $1.key }
       .map(\.value).first { copies in
@@ -210,8 +203,7 @@ struct KeptDiskReview {
       note: "\(dcosforge: "disks") lists them with their dates")
   }
 
-  /// Returns the data loss to show to the operator if a previously installed node would start with
-  /// an empty system disk, although no wipe was requested.
+  /// Returns the loss if a once installed node would start with an empty disk without a wipe.
   func missingSystemDiskLoss(of node: NodeSpec, _ agentList: AgentsReport?) -> Loss? {
     guard !inventory.replacement.nodes.contains(node.name),
       spec.hypervisors.allSatisfy({ HostChecks(inventory: inventory).poolConflict(on: $0) == nil }),
@@ -219,8 +211,8 @@ struct KeptDiskReview {
         ?? (inventory.hasInstalledMember ? [] : nil),
       blueprint.keptVolumes(of: node, among: names) == nil
     else { return nil }
-    // A missing system disk is expected if the disks that have no VM show an unfinished wipe of
-    // this node, or belong to a retired agent that Mesos still lists at this node's address.
+    // A missing system disk is expected if the kept disks show an unfinished wipe of this node, or
+    // belong to a retired agent that Mesos still lists at this node's address.
     let isExplained =
       inventory.keptDisksByNode[node.name, default: []].contains {
         $0.metadata?.isPendingReplacement == true
@@ -240,7 +232,6 @@ struct KeptDiskReview {
       "the node from its data: no hypervisor has its disk, so it starts empty")
   }
 
-  /// Returns a refusal if the disks are outdated copies that a VM migration left behind.
   private func supersededRefusal(_ disks: [KeptDisk]) -> ForgeError? {
     guard let disk = disks.first(where: \.isMarkedSuperseded),
       let host = spec.hypervisors.first(where: { $0.name == disk.id.hypervisor })

@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This type finds the reasons why a node's VM cannot be created, started or left as it is.
+/// The reasons why a node's VM cannot be created, started or left as it is.
 struct MachineRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
@@ -9,8 +9,6 @@ struct MachineRefusals {
   private var request: Request { inventory.request }
   private var absence: AbsenceRefusals { AbsenceRefusals(inventory: inventory) }
 
-  /// Returns the reasons to refuse a plan that lie in the nodes' VMs, their hypervisors or their
-  /// cloud-init seed images.
   func machineRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     let own =
       inventory.owned.compactMap { $0.metadata.restoreRefusal }
@@ -20,8 +18,8 @@ struct MachineRefusals {
       + majorityRefusals(nodeStates) + seedRefusals(nodeStates)
   }
 
-  /// Returns a refusal if the workstation cannot build cloud-init seed images. Without this check,
-  /// the run would fail only at the first VM, after uploading the base image.
+  /// Returns a refusal if the workstation cannot build seed images. The run would otherwise fail
+  /// only at the first VM, after uploading the base image.
   private func seedRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     guard let workstation = blueprint.wanted.workstation,
       nodeStates.contains(where: \.transition.createsVM)
@@ -36,9 +34,7 @@ struct MachineRefusals {
     ]
   }
 
-  /// Returns a refusal for each hypervisor that gets a new master and would then host a majority of
-  /// the masters. This applies only if at least three hypervisors accept new VMs (are not
-  /// `closed`).
+  /// Returns a refusal for each hypervisor that a new master would give a majority of masters.
   func majorityRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     let masters = spec.nodes(.master).count
     guard spec.hypervisors.count(where: { !$0.isClosed }) > 2, masters > 1 else { return [] }
@@ -138,7 +134,6 @@ struct MachineRefusals {
     return refusals.compactMap(\.self).first
   }
 
-  /// Returns a refusal if an existing machine cannot be used as this node.
   private func existingRefusal(_ nodeState: NodeState, _ own: DomainRecord?) -> ForgeError? {
     let name = nodeState.node.name.description
     if let own {
@@ -163,8 +158,7 @@ struct MachineRefusals {
       next: [.reimageMachine])
   }
 
-  /// Returns a refusal if another VM of the cluster has the node's address, as happens when a node
-  /// is renamed.
+  /// Returns a refusal if another VM of the cluster has the node's address, as after a rename.
   private func addressRefusal(_ node: NodeSpec) -> ForgeError? {
     inventory.machines[node.address]?.first { $0.metadata.node != node.name }.map { other in
       let own =
@@ -185,7 +179,6 @@ struct MachineRefusals {
     }
   }
 
-  /// Returns a refusal if the node's system disk is smaller than the base image.
   private func diskRefusal(_ node: NodeSpec) -> ForgeError? {
     guard let size = blueprint.wanted.image.virtualSize, size > node.size.disk else { return nil }
     return ForgeError(
@@ -204,9 +197,8 @@ struct MachineRefusals {
     }
   }
 
-  /// These refusals prevent the removal of masters and bootstrap nodes from the cluster file. The
-  /// ensemble's members are fixed at installation, so a majority of the masters that remain in the
-  /// file may not be a quorum.
+  /// The refusals to remove masters and bootstrap nodes. The ensemble's members are fixed at
+  /// installation, so a majority of the masters left in the cluster file may not be a quorum.
   var removedNodeRefusals: [ForgeError] {
     // Wiping a master is refused while any master has left the cluster file, because the quorum
     // guard counts only the masters in the file, and no node has confirmed that list yet.
@@ -227,8 +219,7 @@ struct MachineRefusals {
     } + undefinedMasterRefusals
   }
 
-  /// These refusals name the ensemble members that were removed from the cluster file, and whose
-  /// disks remain although their VMs are gone.
+  /// The refusals for ensemble members that have left the cluster file and have only kept disks.
   private var undefinedMasterRefusals: [ForgeError] {
     let members = inventory.keptDisks.filter {
       $0.metadata?.role == .master && $0.metadata?.awaitsQuorumVerification == false
@@ -248,9 +239,7 @@ struct MachineRefusals {
       }
   }
 
-  /// Returns true if these changes to a VM can be left for a later run. That is the case if this
-  /// run wipes nodes or replaces their system disks, and every change needs only a restart or a new
-  /// system disk.
+  /// Returns whether a run that wipes or reimages nodes can leave these changes for later.
   private func canDefer(_ changes: [MachineChange]) -> Bool {
     !(inventory.replacement.nodes.isEmpty && request.reimaging.isEmpty)
       && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }
@@ -258,8 +247,7 @@ struct MachineRefusals {
 }
 
 extension ChangeRequirement {
-  /// This describes what a change to a VM requires, as a noun phrase that completes the message
-  /// "the change needs …".
+  /// A noun phrase that completes the message "the change needs …".
   fileprivate var text: String {
     switch self {
     case .live: "no restart"
@@ -272,7 +260,6 @@ extension ChangeRequirement {
 }
 
 extension VMMetadata {
-  /// This refusal is set if an interrupted snapshot restore has not reverted this VM yet.
   var restoreRefusal: ForgeError? {
     pendingSnapshotRestore.map { snapshot in
       ForgeError(

@@ -1,7 +1,7 @@
 import ForgeModel
 
-/// This review decides how to proceed when disks of a VM are missing. A missing disk may be only
-/// temporarily unavailable, so most are replaced only after the operator declares them lost.
+/// A review of a VM's missing disks. They may be only temporarily unavailable, so most are replaced
+/// only after the operator declares them lost.
 struct MissingDiskReview {
   let inventory: ClusterInventory
   let node: NodeName
@@ -19,8 +19,7 @@ struct MissingDiskReview {
     storage = inventory.storage(of: vm)
   }
 
-  /// This is the error that refuses to replace a VM's missing disks without the operator's explicit
-  /// consent. It is nil if consent was given or is not needed.
+  /// The refusal to replace the disks without consent, or nil if it is given or not needed.
   var refusal: ForgeError? {
     needsExplicitReplacement && !inventory.request.replacesMissingDisks ? error : nil
   }
@@ -40,8 +39,6 @@ struct MissingDiskReview {
     return masters.count { $0.missing.isEmpty } <= masters.count / 2
   }
 
-  /// This error lists the missing disks and the remedies. It is nil if the node has no missing disk
-  /// to report.
   var error: ForgeError? {
     let kept = storage.kept.map(\.mount).joined(separator: ", ")
     let repairDescription: String
@@ -72,9 +69,9 @@ struct MissingDiskReview {
     inventory.spec.hypervisors.first { $0.name == storage.system.id.hypervisor } ?? HypervisorSpec()
   }
 
-  /// This refusal is set if an interrupted disk replacement left a system disk that may be either
-  /// blank or the original. Releases up to 0.3.0 gave a new system disk the name of the missing
-  /// one, and the operator may have put the original back since.
+  /// The refusal for a system disk that may be blank or the original after an interrupted
+  /// replacement. Releases up to 0.3.0 gave a new system disk the name of the missing one, and the
+  /// operator may have put the original back since.
   var interruptedDiskReplacementRefusal: ForgeError? {
     guard let vm = inventory.vm(of: node), !vm.metadata.hasCompletedFirstBoot,
       vm.metadata.pending.contains(.newDisks),
@@ -125,9 +122,8 @@ struct MissingDiskReview {
     ])
   }
 
-  /// Returns a refusal if a disk of a running VM is in a pool that cannot be listed, so the disk
-  /// may have been deleted. libvirt lists no volumes of a pool that is undefined, or that is
-  /// inactive because its directory is gone.
+  /// Returns a refusal if a running VM's disk may have been deleted from an unlisted pool. libvirt
+  /// cannot list a pool that is undefined, or inactive because its directory is gone.
   func unlistedPoolError(ignoring erased: Set<VolumeID>) -> ForgeError? {
     guard let vm = inventory.vm(of: node), vm.record.state.isOn, vm.metadata.hasCompletedFirstBoot,
       let pools = inventory.hypervisors[vm.record.hypervisor]?.pools
@@ -163,7 +159,7 @@ struct MissingDiskReview {
       next: [restore] + poolRemedies + [force], disposition: .final)
   }
 
-  /// This is the loss that a plan reports if it replaces the missing disks.
+  /// The loss that a plan reports if it replaces the missing disks.
   var loss: Loss {
     let lost = storage.missing.map(\.purpose)
     let kept = storage.kept.map(\.mount)

@@ -2,8 +2,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// This type finds the reasons why an agent cannot get a new system disk while keeping its data
-/// disks.
+/// The reasons why an agent cannot get a new system disk while keeping its data disks.
 struct ReimageRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
@@ -73,9 +72,8 @@ struct ReimageRefusals {
     }
   }
 
-  /// Returns the pending change of SSH user or port if the persistent volumes on an agent's old
-  /// system disk could not be listed, and nil otherwise. The system on that disk may not accept the
-  /// new login, which would explain the failure.
+  /// Returns the change of SSH user or port that may explain why the persistent volumes on the old
+  /// system disk could not be listed. The old system may not accept the new login.
   private func unusableLogin(_ nodeState: NodeState) -> MachineChange? {
     guard case .failure? = nodeState.systemVolumes else { return nil }
     return nodeState.reimageChanges(to: blueprint).first {
@@ -83,8 +81,7 @@ struct ReimageRefusals {
     }
   }
 
-  /// Returns `remedies`, plus the advice to replace only the node's system disk and keep its data
-  /// disks, if that can apply the pending VM changes.
+  /// Returns `remedies`, plus a reimage that keeps the data disks if that applies the changes.
   func offeringReimage(in remedies: [Remedy], _ nodeState: NodeState) -> [Remedy] {
     let wanted = blueprint.metadata(nodeState.node)
     // Saving the agent's checkpoint needs an SSH login.

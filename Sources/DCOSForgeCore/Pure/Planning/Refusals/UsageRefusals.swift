@@ -1,11 +1,9 @@
 import ForgeModel
 
-/// Detects changes made with virsh or virt-manager, such as clones, external snapshots and
-/// migrations, that make a VM or disk unsafe to use.
+/// The refusals for VMs and disks that a clone, external snapshot or migration made unsafe.
 struct UsageRefusals {
   let inventory: ClusterInventory
 
-  /// Returns a refusal if it is unsafe to start the existing VM and apply `changes` to it.
   func usageRefusal(starting vm: VM, with changes: [MachineChange] = []) -> ForgeError? {
     let written = vm.record.disks.filter { !$0.isReadOnly }.map(\.path)
     return inventory.networkUsage.refusal(starting: vm.record) ?? writeRefusal(written, by: vm)
@@ -53,8 +51,8 @@ struct UsageRefusals {
     return growing.map { refusal("cannot grow a disk", $0, of: vm) }
   }
 
-  /// Returns a refusal if the VM cannot be retired safely. If the VM writes to an external snapshot
-  /// or a moved disk, only its domain definition records that the original volume is out of date.
+  /// Returns a refusal if the VM cannot be retired safely. After an external snapshot or a move of
+  /// a disk, only the domain definition records that the original volume is out of date.
   func retirementRefusal(_ vm: VM) -> ForgeError? {
     inventory.divergedDisks(of: vm).first {
       inventory.overlayVolumes(of: $0).count < $0.files.count
@@ -73,8 +71,7 @@ struct UsageRefusals {
         + (writeRefusal([path], by: vm)?.next ?? [.external(.restoreVolume, "move the disk back")]))
   }
 
-  /// Returns a refusal for each disk that the steps would erase although it is still in use or its
-  /// pool is inactive.
+  /// Returns a refusal for each disk to be erased that is still in use or in an inactive pool.
   func erasureRefusals(_ steps: [PlannedStep], besides own: Set<String>? = nil) -> [ForgeError] {
     let erasedNames = Set(steps.flatMap(\.erasedDisks).map(\.name))
     let copies = Set(inventory.keptDisks.filter { $0.supersededOn != nil }.map(\.id))

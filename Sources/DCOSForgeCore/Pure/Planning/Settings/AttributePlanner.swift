@@ -4,15 +4,14 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Plans the steps that apply changed Mesos attributes to one agent at a time.
+/// A planner that applies changed Mesos attributes to one agent at a time.
 struct AttributePlanner {
   let spec: ClusterSpec
   let request: Request
   let nodeStates: [NodeState]
   let step: StepFactory
 
-  /// These steps apply the changed Mesos attributes. An agent with an unfinished attribute change
-  /// comes first, so that a change that failed there does not reach other agents in the next run.
+  /// The steps, with unfinished changes first, so that a failed change reaches no other agent.
   var steps: [PlannedStep] {
     guard request.command.canRunStep(.attributes) else { return [] }
     let agents = nodeStates.filter(\.node.role.isAgent)

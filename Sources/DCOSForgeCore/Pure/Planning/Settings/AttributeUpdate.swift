@@ -2,17 +2,17 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// This is a three-way merge of an agent's Mesos attributes, as in `kubectl apply`. An attribute
-/// changes on the node only if it has changed in the cluster file since the file was last applied.
+/// A three-way merge of an agent's Mesos attributes, as in `kubectl apply`. An attribute changes on
+/// the node only if it has changed in the cluster file since the file was last applied.
 package struct AttributeUpdate: Sendable {
   package let record: AttributeRecord
-  /// These are the attributes from the cluster file, plus the automatic `host` attribute.
+  /// The attributes from the cluster file, plus the automatic `host` attribute.
   package let wanted: AgentAttributes
-  /// The update sets or removes the attributes with these names.
+  /// The names of the attributes to set or remove.
   package let names: Set<String>
-  /// This is the agent's new zone if its VM has moved to another hypervisor, and otherwise nil.
+  /// The agent's new zone, if its VM has moved to another hypervisor.
   package let zone: String?
-  /// This is true if an interrupted run has already written changed Mesos attributes to the node.
+  /// Whether an interrupted run has already written changed attributes to the node.
   package let isPartlyApplied: Bool
 
   /// Computes the update for one agent. `vm` is nil if the node is an existing machine.
@@ -56,8 +56,7 @@ package struct AttributeUpdate: Sendable {
 
   package var configured: AgentAttributes { AgentAttributes(record.configured) }
 
-  /// Returns all the attributes that the agent should have after the update. `agent` is nil if the
-  /// agent does not respond.
+  /// Returns all attributes after the update. `agent` is nil if the agent does not respond.
   package func target(_ agent: AgentStateReport?) -> AgentAttributes {
     var target = configured
     // The running agent may have further attributes from a systemd drop-in file.
@@ -66,10 +65,11 @@ package struct AttributeUpdate: Sendable {
     return target
   }
 
-  /// Returns the kind of restart that gives the agent its target attributes, or nil if it already
-  /// has them. An agent that responds has finished recovery, so it reports the attributes of its
-  /// checkpoint. Under DC/OS's `additive` policy, the agent keeps its ID if no attribute is changed
-  /// or removed. Mesos compares only the first value of each name (`src/slave/compatibility.cpp`).
+  /// Returns the restart that gives the agent its target attributes, or nil if it has them.
+  ///
+  /// An agent that responds has finished recovery, so it reports the attributes of its checkpoint.
+  /// Under DC/OS's `additive` policy, it keeps its ID if no attribute is changed or removed. Mesos
+  /// compares only the first value of each name (`src/slave/compatibility.cpp`).
   package func restart(_ agent: AgentStateReport?) -> AttributeRequest.Part? {
     guard let agent, zone == nil else { return .replace }
     let target = target(agent)
@@ -84,8 +84,7 @@ package struct AttributeUpdate: Sendable {
       + (zone.map { ["@zone: \(record.zone.shortened(to: 80)) → \($0)"] } ?? [])
   }
 
-  /// This lists the attributes that would change if the cluster file overrode the values that were
-  /// set on the node.
+  /// The changes that would follow if the cluster file overrode the values set on the node.
   var drift: [String] {
     var forced = target(nil)
     // Values are normalized, because an imported cluster file has Mesos's spelling: 1 for 01, and a

@@ -1,21 +1,19 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// This describes the change that `ssh.authorized_keys` causes on one node. It is a three-way merge
-/// of the listed keys, the node's `authorized_keys` file, and the lines that dcosforge added to
-/// that file.
+/// A three-way merge of `ssh.authorized_keys`, a node's `authorized_keys` file, and the lines that
+/// dcosforge added to that file.
 package struct KeyChange: Sendable {
   package private(set) var edit: KeyEdit
-  /// Each action describes one changed key, such as `revoke SHA256:… alice`.
+  /// One line for each changed key, such as `revoke SHA256:… alice`.
   package private(set) var actions: [String] = []
-  /// These keys are listed in the cluster file, but were removed from the node by hand. Up to
-  /// release 0.1.0, that was the only way to revoke a key.
+  /// The listed keys that were removed from the node by hand. Up to release 0.1.0, that was the
+  /// only way to revoke a key.
   private var removedByHand: [AuthorizedKey] = []
   private var foreign: [AuthorizedKey] = []
 
-  /// Merges the listed keys with the keys that were found on the node. `isSeedInstalled` is false
-  /// if a lost seed image was rebuilt from a later cluster file, because cloud-init does not
-  /// install the keys of such a seed.
+  /// Merges the listed keys with those on the node. `isSeedInstalled` is false if a lost seed image
+  /// was rebuilt from a later cluster file, because cloud-init does not install its keys.
   init(listed: [AuthorizedKey], own: String, found: KeysReport, isSeedInstalled: Bool) {
     edit = KeyEdit(own: own)
     func byKey(_ lines: some Sequence<String>) -> [String: [AuthorizedKey]] {
@@ -84,13 +82,11 @@ extension Blueprint {
       isSeedInstalled: installed != nil)
   }
 
-  /// This describes the keys that a new disk must get after its first boot because the seed image
-  /// lacks them. It is nil if there are none.
+  /// A summary of the keys that the seed image lacks, which a new disk gets after its first boot.
   var unseededKeySummary: String? {
     unseededKeys.isEmpty ? nil : unseededKeys.map { "add \($0.label)" }.joined(separator: "; ")
   }
 
-  /// Describes the change of authorized keys, using only what the VM's metadata records.
   func keySummary(from metadata: VMMetadata) -> String {
     guard
       !metadata.keyLabels.isEmpty

@@ -1,39 +1,33 @@
 package import ForgeModel
 
-/// This tracks the fingerprints of the keys that were removed from `ssh.authorized_keys`. Only `up`
-/// authorizes a revoked key again, because other commands often run unattended with an outdated
-/// copy of the cluster file.
+/// The fingerprints of the keys that were removed from `ssh.authorized_keys`. Only `up` authorizes
+/// one again, because other commands often run unattended with an outdated cluster file.
 package struct Revocations: Hashable, Sendable {
-  /// These are the fingerprints of the SSH keys that stay revoked, or are revoked by this run.
+  /// The keys that stay revoked, or that this run revokes.
   package fileprivate(set) var revoked: Set<String> = []
-  /// These are the fingerprints of the revoked SSH keys that this run authorizes again.
+  /// The revoked keys that this run authorizes again.
   package fileprivate(set) var reauthorized: Set<String> = []
   fileprivate(set) var warnings: [String] = []
-  /// This is true if the cluster file lists a revoked key. Such a file may also lack the key that
-  /// replaced the revoked one.
+  /// Whether the cluster file lists a revoked key. It may then also lack that key's successor.
   fileprivate var isFileOutdated = false
 
-  /// Returns true if the VM's authorized SSH keys must be left unchanged. That is the case if the
-  /// cluster file is outdated, because it still lists a revoked key, and the VM has no revoked key.
   func leavesKeysUnchanged(_ metadata: VMMetadata) -> Bool {
     isFileOutdated && revoked.isDisjoint(with: metadata.keyLabels.map(Self.fingerprint))
   }
 
-  /// Returns the fingerprint in an SSH key's label, which is the text before the first space.
   fileprivate static func fingerprint(_ label: String) -> String {
     String(label.prefix { $0 != " " })
   }
 
-  /// Updates the set of revoked keys in a VM's metadata, after the key list has been applied to
-  /// that VM.
+  /// Updates the revoked keys in a VM's metadata, after the key list has been applied to the VM.
   package func record(in metadata: inout VMMetadata) {
     metadata.revokedKeys = metadata.revokedKeys.union(revoked).subtracting(reauthorized)
   }
 }
 
 extension WantedCluster {
-  /// Returns the wanted cluster with the key revocations that the VMs' metadata records. For every
-  /// command except `up`, the revoked keys are also dropped from `ssh.authorized_keys`.
+  /// Returns the cluster with the revocations that the VMs' metadata records. Every command except
+  /// `up` also drops the revoked keys from `ssh.authorized_keys`.
   func honoringRevocations(in observed: ObservedCluster, for command: Command) -> WantedCluster {
     let vms = ClusterIdentity(spec).owned(among: observed.domains).map(\.metadata)
     let vmMetadata = vms.isEmpty ? observed.keptDisks.compactMap(\.metadata) : vms

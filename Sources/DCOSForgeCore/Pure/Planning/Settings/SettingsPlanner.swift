@@ -1,8 +1,8 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// This planner updates the authorized SSH keys and the DNS resolvers inside running VMs. Machines
-/// that dcosforge did not create keep the keys and resolvers that their owner configured.
+/// A planner for the authorized SSH keys and DNS resolvers inside running VMs. Existing machines
+/// keep those that their owner configured.
 struct SettingsPlanner {
   let blueprint: Blueprint
   let owned: [VM]
@@ -26,8 +26,7 @@ struct SettingsPlanner {
     }
   }
 
-  /// Returns the steps that update the authorized keys of each running VM whose metadata records
-  /// outdated keys.
+  /// Returns the steps that update each running VM whose metadata records outdated keys.
   func keySteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     nodeStates.flatMap { nodeState -> [PlannedStep] in
       let steps = steps(nodeState)
@@ -96,9 +95,8 @@ struct SettingsPlanner {
       + nodes.map { text, names in "\(names.brief): \(text)" }.sorted()
   }
 
-  /// Returns warnings about the changes of authorized keys on these nodes. The warnings are for
-  /// commands that apply `ssh.authorized_keys` as a side effect and do not print their steps before
-  /// asking for confirmation.
+  /// Returns warnings about key changes, for commands that apply them as a side effect and do not
+  /// print their steps before asking for confirmation.
   func keyWarnings(on nodes: Set<NodeName>) -> [String] {
     let due = owned.map(\.metadata).filter {
       nodes.contains($0.node) && blueprint.isDue(.login, in: $0)
@@ -111,8 +109,7 @@ struct SettingsPlanner {
 }
 
 extension Plan {
-  /// If a refused plan would have changed authorized keys, this warning says how to change only the
-  /// keys. A refusal must not keep a leaked key valid.
+  /// The advice on how to change only the keys, since a refusal must not keep a leaked key valid.
   var blockedKeysWarnings: [String] {
     refusals.isEmpty || !steps.contains { $0.id.kind == .authorizedKeys }
       ? [] : ["to change only the keys meanwhile, run \(dcosforge: "start") with the running nodes"]
@@ -120,8 +117,7 @@ extension Plan {
 }
 
 extension Blueprint {
-  /// Returns true if a setting that all VMs share differs from the VM's metadata, and can be
-  /// applied without a restart.
+  /// Returns whether a setting that all VMs share has changed and needs no restart to apply.
   package func isDue(_ part: MachinePart, in metadata: VMMetadata) -> Bool {
     if part == .login, self.wanted.revocations.leavesKeysUnchanged(metadata) { return false }
     if part == .login, !metadata.revokedKeys.isDisjoint(with: self.wanted.revocations.reauthorized)
@@ -134,8 +130,7 @@ extension Blueprint {
       && MachineChange(part, made: made, wanted: wanted, role: metadata.role).need == .live
   }
 
-  /// Records in the VM's metadata that the setting `part`, such as the authorized keys or the
-  /// resolvers, now has the value from the cluster file.
+  /// Records in the VM's metadata that the setting has the value from the cluster file.
   package func record(_ part: MachinePart, in metadata: inout VMMetadata) {
     guard isDue(part, in: metadata) else { return }
     metadata.parts[part] = commonParts[part]
@@ -155,8 +150,7 @@ extension Blueprint {
     return servers.map(\.description).joined(separator: ", ")
   }
 
-  /// Describes how the DNS resolvers or authorized keys on a node must change although its VM's
-  /// metadata records them as current. Returns nil if they need no such change.
+  /// Describes a change of resolvers or keys that a node needs although its metadata is current.
   package func unplannedSetting(_ facts: FactsReport, metadata: VMMetadata) -> String? {
     if !isDue(.resolvers, in: metadata), facts.resolvers?.isManaged == true,
       otherResolvers(facts.resolvers) != nil

@@ -1,25 +1,21 @@
 package import ForgeModel
 
-/// The catalog lists the cluster's snapshots, each of which consists of one libvirt snapshot per
-/// VM, taken while all VMs are off. The hypervisors are the only source of this list; dcosforge
-/// stores no record of its own.
+/// The cluster's snapshots, each made of one libvirt snapshot per VM while all VMs were off. The
+/// hypervisors are the only source; dcosforge keeps no record of its own.
 package struct SnapshotCatalog {
   package struct Snapshot: Hashable, Sendable {
-    /// This is the snapshot's name as the operator gave it.
     package var name: String
-    /// This is the snapshot's name in libvirt.
+    /// The name in libvirt.
     let id: String
-    /// This is the time at which the last of the per-VM snapshots was created, in seconds since
-    /// 1970-01-01 00:00 UTC.
+    /// The time at which the last VM's snapshot was created, in seconds since 1970.
     package var made: Int64
-    /// The snapshot contains the VMs of these nodes, which are in the order of the cluster file.
+    /// The nodes in the snapshot, in the order of the cluster file.
     package var nodes: [NodeName]
-    /// The snapshot lacks these nodes, because their VMs were created later or do not exist, or
-    /// because the snapshot was interrupted.
+    /// The nodes left out because their VMs are newer or absent, or the snapshot was interrupted.
     package var missing: [NodeName]
   }
 
-  /// The oldest snapshot comes first.
+  /// The snapshots, oldest first.
   package let snapshots: [Snapshot]
   private let spec: ClusterSpec
   private let machines: [VM]
@@ -113,8 +109,6 @@ package struct SnapshotCatalog {
       next: [.resumeRestore(of: awaited), .abandonRestore(of: awaited)])
   }
 
-  /// Returns the named snapshot, or throws if it does not exist, lacks a node of the cluster file,
-  /// or includes a node that is being wiped.
   func restorableSnapshot(_ name: String, _ keys: ClusterKeys) throws(ForgeError) -> Snapshot {
     let snapshot = try find(name)
     try requireNoWipedVM(keys)

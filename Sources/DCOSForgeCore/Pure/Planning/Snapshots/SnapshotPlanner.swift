@@ -12,8 +12,7 @@ extension Remedy {
   }
 }
 
-/// This planner creates the plans of the `snapshot` command. Its inventory has a node for every VM,
-/// including the VMs whose nodes were removed from the cluster file.
+/// The planner for `snapshot`. Its inventory includes the VMs that have left the cluster file.
 struct SnapshotPlanner {
   let file: ClusterSpec
   let inventory: ClusterInventory
@@ -77,8 +76,8 @@ struct SnapshotPlanner {
     return plan
   }
 
-  /// Returns a plan that stops the cluster in the same order as `stop` before the snapshot, so that
-  /// masters and agents agree on the cluster's state.
+  /// Returns a plan that first stops the cluster as `stop` does, so that masters and agents agree
+  /// on the cluster's state.
   private func plan(creatingSnapshot name: String) -> Plan {
     let create = step(.createSnapshot, reason: "all VMs are off; all are started afterwards").with(
       .snapshot(.create, name: name))
@@ -136,8 +135,8 @@ struct SnapshotPlanner {
     inventory.snapshots[vm.record.uuid]?.first { $0.name == name }
   }
 
-  /// Returns a refusal if a disk of the VM's snapshot no longer exists. libvirt cannot report
-  /// whether an existing disk still contains its internal snapshot.
+  /// Returns a refusal if a disk of the VM's snapshot is missing. libvirt cannot report whether an
+  /// existing disk still contains its internal snapshot.
   private func missingDiskRefusal(_ part: SnapshotRecord, of vm: VM) -> ForgeError? {
     guard let found = inventory.hypervisors[vm.record.hypervisor] else { return nil }
     var listings = found.dataPools

@@ -2,8 +2,7 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// This review reports drift: changes that were made outside dcosforge to the nodes' configuration
-/// or to the set of agents in Mesos.
+/// A review of changes made outside dcosforge to the nodes' configuration or the set of agents.
 struct DriftReview {
   let blueprint: Blueprint
   let upgrade: UpgradeDecision
@@ -12,8 +11,7 @@ struct DriftReview {
   let leaving: Set<IPv4Address>
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// Returns the DC/OS configuration changes that were made on these nodes and are not in the
-  /// cluster file or `genconf/`.
+  /// Returns the changes on these nodes that are not in the cluster file or `genconf/`.
   private func drift(of nodes: [NodeSpec]) -> [Drift] {
     guard !drifts.isEmpty else { return [] }
     let wanted = GenerationInputs(text: blueprint.generation.inputs)
@@ -24,8 +22,7 @@ struct DriftReview {
       })
   }
 
-  /// Returns a loss for each change that was made outside dcosforge and that an upgrade of these
-  /// nodes would undo.
+  /// Returns a loss for each drift that an upgrade of these nodes would undo.
   func losses(on nodes: [NodeSpec]) -> [Loss] {
     nodes.flatMap { node in
       drift(of: [node]).map { drift in
@@ -40,8 +37,6 @@ struct DriftReview {
     agentList?.unlisted(in: spec, leaving: leaving) ?? []
   }
 
-  /// This refusal is set if an upgrade would undo DC/OS configuration changes that were made
-  /// outside dcosforge, unless the operator passes `--accept-risk`.
   var refusal: ForgeError? {
     let drift = drift(of: upgrade.nodes)
     guard !drift.isEmpty, !blueprint.request.acceptsRisk else { return nil }
@@ -56,8 +51,6 @@ struct DriftReview {
     )
   }
 
-  /// This refusal is set if the upgrade would skip agents that Mesos has but the cluster file
-  /// lacks.
   var unlistedRefusal: ForgeError? {
     upgrade.nodes.isEmpty || upgrade.isBegun || blueprint.request.acceptsRisk
       ? nil : spec.refusal(ofUnlisted: unlistedAgents)
@@ -80,8 +73,7 @@ struct DriftReview {
 }
 
 extension ClusterSpec {
-  /// This advice tells the operator how to bring changes that were made on the nodes into the
-  /// cluster file and `genconf/`.
+  /// The advice on how to bring changes made on the nodes into the cluster file and `genconf/`.
   package var driftAdvice: String {
     guard imported != nil, let login = nodes(.master).first?.existing?.login else {
       return "put it into the cluster file and genconf/"
@@ -90,8 +82,6 @@ extension ClusterSpec {
       + "or edit the files; then \(dcosforge: "adopt")"
   }
 
-  /// Returns the refusal to start an upgrade while Mesos has agents that the cluster file lacks, or
-  /// nil if `agents` is empty.
   package func refusal(ofUnlisted agents: [String]) -> ForgeError? {
     guard !agents.isEmpty else { return nil }
     return ForgeError(

@@ -2,41 +2,34 @@ import ForgeGenconf
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// This lists, as named values, everything that DC/OS's install files are generated from. The list
-/// is stored on the bootstrap node beside the generated files, so that a later run can report what
-/// changed.
+/// The named values that DC/OS's install files are generated from. They are stored on the bootstrap
+/// node beside the generated files, so that a later run can report what changed.
 package struct GenerationInputs: Hashable, Sendable {
   struct Input: Hashable, Sendable {
-    /// This names one input to DC/OS's configuration generator: `version`, `installer`, a DC/OS
-    /// parameter, or the path of a file in `genconf/`.
+    /// `version`, `installer`, a DC/OS parameter, or the path of a file in `genconf/`.
     var name: String
-    /// This is the value of one input to DC/OS's configuration generator. For secrets, mappings,
-    /// files and long values, it is only the first 16 hex digits of a SHA-256 digest.
+    /// The value, or the first 16 hex digits of a SHA-256 digest for a secret, mapping, file or
+    /// long value.
     var value: String
 
     var line: String { "\(name) \(value)" }
   }
 
-  /// `version` and `installer` name the two generator inputs that are neither DC/OS parameters nor
-  /// files.
   package static let version = "version"
   static let installer = "installer"
-  /// `upgrade.sh` adds an entry of this name to the configuration inputs stored on a node while it
-  /// replaces DC/OS there.
+  /// The entry that `upgrade.sh` adds to a node's record while it replaces DC/OS there.
   static let unfinished = "unfinished"
 
-  /// These are the inputs of DC/OS's configuration generator, in this order: the version, the
-  /// installer, the files and the parameters.
+  /// The version, the installer, the files and the parameters, in that order.
   let inputs: [Input]
 
-  /// A value with more characters than this is recorded as a digest.
+  /// The length in characters above which a value is recorded as a digest.
   static let maximumClearTextLength = 200
 
-  /// This value stands in for the installer's checksum if DC/OS was installed without dcosforge.
+  /// The stand-in for the installer's checksum if DC/OS was installed without dcosforge.
   static let unknownInstaller = "unknown"
 
-  /// This prefix marks the checksum of an installer that was recovered from a running node. That
-  /// checksum differs with each recovery.
+  /// The prefix of a recovered installer's checksum, which differs with each recovery.
   private static let recovered = "recovered-"
 
   init(_ wanted: WantedCluster) {
@@ -53,8 +46,7 @@ package struct GenerationInputs: Hashable, Sendable {
     self.init(wanted.spec.dcos.version, installer: name, wanted.genconf)
   }
 
-  /// Derives the inputs of DC/OS's generator from the configuration that is active on a node.
-  /// Throws a `step` error if that configuration cannot be read.
+  /// Derives the inputs from a node's active configuration, or throws a `step` error.
   package init(_ active: ActiveConfiguration, of node: String) throws(ForgeError) {
     let genconf = GenconfFiles(try RecoveredGenconf(active.files, of: node))
     let own = Self(active.version ?? DCOSVersion(0, 0, 0), installer: nil, genconf)
@@ -79,8 +71,7 @@ package struct GenerationInputs: Hashable, Sendable {
     self.inputs = inputs + Self.inputs(of: genconf.parameters)
   }
 
-  /// Returns one input for each parameter, sorted by name. If no value could be parsed because
-  /// DC/OS cannot read the file, each input contains the parameter's source text instead.
+  /// Returns the parameters' values, or their source text if DC/OS cannot read the file.
   static func inputs(of parameters: [WrittenParameter]) -> [Input] {
     guard parameters.contains(where: { $0.value != nil }) else {
       return parameters.map { Input(name: $0.name, value: spelling(of: $0)) }
@@ -90,10 +81,9 @@ package struct GenerationInputs: Hashable, Sendable {
       .sorted { $0.name < $1.name }
   }
 
-  /// Returns the entry that records a DC/OS parameter for detecting later changes, or nil if the
-  /// parameter has no parsed value. The entry has a digest instead of the value if the value is
-  /// long or secret, or if YAML would parse its text as a different value. A value in clear text
-  /// thus cannot be mistaken for the source text of another value.
+  /// Returns the input for a parameter that has a parsed value. A digest replaces a value that is
+  /// long or secret, or that YAML would parse as a different value. Clear text thus cannot be
+  /// mistaken for the source text of another value.
   static func input(of parameter: WrittenParameter) -> Input? {
     guard let value = parameter.value else { return nil }
     let name = parameter.name.filter { !$0.isWhitespace }
@@ -108,13 +98,10 @@ package struct GenerationInputs: Hashable, Sendable {
       name: name, value: isShown ? value : Blueprint.short(Blueprint.digest(["value", value])))
   }
 
-  /// Returns the `recorded` inputs of DC/OS's configuration generator, adjusted so that an
-  /// installer that cannot be compared does not count as a change.
+  /// Returns `recorded`, adjusted so that an installer that cannot be compared is no change.
   ///
-  /// If the DC/OS versions are equal and either installer checksum is unknown, the recorded
-  /// checksum is replaced by the current one. With `installed`, this also applies if either
-  /// installer was recovered from a node. Pass false for the bootstrap node's generated files,
-  /// because generating them again is what verifies a recovered installer.
+  /// With `installed`, that includes a recovered installer. Pass false for the bootstrap node's
+  /// generated files, because generating them again is what verifies a recovered installer.
   func matchingInstaller(in recorded: String, installed: Bool) -> String {
     let old = GenerationInputs(text: recorded)
     guard old.version == version, let theirs = old[Self.installer], let ours = self[Self.installer],
@@ -126,22 +113,19 @@ package struct GenerationInputs: Hashable, Sendable {
       "\(Self.installer) \(theirs)", with: "\(Self.installer) \(ours)", maxReplacements: 1)
   }
 
-  /// Returns true if `record`, the list of configuration inputs stored on a node, shows that
-  /// dcosforge generated the node's DC/OS configuration rather than finding it already installed.
+  /// Returns whether a node's record shows that dcosforge generated its configuration.
   package static func isGenerated(_ record: String) -> Bool {
     !record.utf8.split(separator: 0x0A, maxSplits: 2).contains {
       $0.elementsEqual("\(installer) \(unknownInstaller)".utf8)
     }
   }
 
-  /// Returns true if `record`, the list of configuration inputs stored on a node, notes an
-  /// unfinished upgrade.
+  /// Returns whether a node's record notes an unfinished upgrade.
   package static func isUnfinished(_ record: String) -> Bool {
     GenerationInputs(text: record).unfinishedChange != nil
   }
 
-  /// Parses one input per line, with a space between its name and its value. Lines without a value
-  /// are skipped.
+  /// Parses one input per line, with a space between its name and its value.
   init(text: String) {
     inputs = ReportText.lines(text).compactMap { line in
       // A file's line is split at the last space, because the file name may contain spaces but the
@@ -154,22 +138,17 @@ package struct GenerationInputs: Hashable, Sendable {
     }
   }
 
-  /// The text has one line for each input, with a space between the name and the value.
   package var text: String { inputs.map(\.line).joined(separator: "\n") }
 
-  /// This describes one input that was added, removed or changed.
   package struct Change: Hashable, Sendable, CustomStringConvertible {
     package var name: String
-    /// `old` is the input's previous value, or nil if the input was added. `new` is nil if the
-    /// input was removed.
+    /// The previous value, or nil if the input was added. `new` is nil if it was removed.
     package var old: String?
     var new: String?
 
-    /// The description has the form `dns_search: a.de → b.de`.
     package var description: String { "\(name): \(old ?? "nothing") → \(new ?? "nothing")" }
   }
 
-  /// Returns the inputs that are added, removed or changed in `others`.
   package func changes(to others: GenerationInputs) -> [Change] {
     let before = values
     let after = others.values
@@ -186,8 +165,7 @@ package struct GenerationInputs: Hashable, Sendable {
   }
 
   var version: DCOSVersion? { self[Self.version].flatMap { DCOSVersion($0) } }
-  /// This is a short digest of the configuration inputs that the node's unfinished upgrade was
-  /// moving to. It is nil if no upgrade is unfinished.
+  /// A short digest of the inputs that an unfinished upgrade was moving to, if any.
   var unfinishedChange: String? { self[Self.unfinished] }
 
   package func has(_ value: String?, for name: String) -> Bool { self[name] == value }
@@ -201,9 +179,8 @@ package struct GenerationInputs: Hashable, Sendable {
     }
   }
 
-  /// Returns a parameter's value as older dcosforge releases (formats 1 to 3) stored it on a node,
-  /// for comparison with such nodes. That is its source text from the YAML file, or a digest for a
-  /// secret, compound or long value.
+  /// Returns a parameter as record formats 1 to 3 stored it: its YAML source text, or a digest for
+  /// a secret, compound or long value.
   static func spelling(of parameter: WrittenParameter) -> String {
     let lines = parameter.lines
     let isSecret =

@@ -2,18 +2,17 @@ import ForgeGenconf
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// This contains a running node's `genconf/` files, which are used to verify an installer that was
-/// recovered from the cluster. From these files, the installer must generate the same configuration
-/// ID that the node runs. That ID is a hash of the installer's commit, packages and templates, and
-/// of all parameters.
+/// A running node's `genconf/` files, with which a recovered installer is verified. From them, it
+/// must generate the node's configuration ID, which is a hash of the installer's commit, packages
+/// and templates, and of all parameters.
 package struct InstallerVerification: Equatable, Sendable {
   package let request: GenerateRequest.Proof
-  /// Each key is the path that the node's parameters use for the file, and starts with `genconf/`.
+  /// The files, by the `genconf/` path that the node's parameters use.
   package private(set) var files: [String: [UInt8]] = [:]
-  /// This maps the `genconf/` path of each check program to its path on the node.
+  /// The path of each check program on the node, by its `genconf/` path.
   package private(set) var checkPrograms: [String: String] = [:]
 
-  /// Throws a `step` error if the node's configuration cannot be read.
+  /// Collects the files, or throws a `step` error if the node's configuration cannot be read.
   package init(_ node: NodeDescription, of name: NodeName) throws(ForgeError) {
     let genconf = try RecoveredGenconf(node.active.files, of: name.description)
     guard let id = PackageID(node.active.record.id) else {
@@ -35,8 +34,8 @@ package struct InstallerVerification: Equatable, Sendable {
     }
   }
 
-  /// Returns the normalized path if it is inside `genconf/`, and otherwise nil. DC/OS's generator
-  /// runs in `/` of a container that sees only the host's `genconf/`.
+  /// Returns the normalized path if it is inside `genconf/`. DC/OS's generator runs in `/` of a
+  /// container that sees only the host's `genconf/`.
   private static func genconfPath(_ path: String) -> String? {
     let parts = path.split(separator: "/").filter { $0 != "." }
     return parts.first == "genconf" && !parts.contains("..") ? parts.joined(separator: "/") : nil
@@ -44,9 +43,8 @@ package struct InstallerVerification: Equatable, Sendable {
 }
 
 extension Blueprint {
-  /// Returns a refusal if the DC/OS installer was rebuilt from a node's packages and has never run,
-  /// and the wipe would erase the last nodes that have DC/OS. No node would then be left to verify
-  /// the installer against, or to rebuild it from.
+  /// Returns a refusal if a recovered installer has never run and the wipe would erase the last
+  /// nodes with DC/OS. None would be left to verify it against, or to recover it from.
   func unverifiedInstallerRefusal(wiping nodes: Set<NodeName>, _ observed: ObservedCluster)
     -> ForgeError?
   {

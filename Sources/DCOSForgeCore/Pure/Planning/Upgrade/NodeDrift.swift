@@ -2,30 +2,23 @@ import ForgeGenconf
 import ForgeModel
 package import ForgeNodeProtocol
 
-/// This describes how the DC/OS configuration that is active on a node differs from the one that
-/// dcosforge recorded there.
+/// The difference between a node's active DC/OS configuration and dcosforge's record of it.
 package struct NodeDrift: Hashable, Sendable {
-  /// These are the differences between the DC/OS configuration that dcosforge recorded on the node
-  /// (`old`) and the one that is active there (`new`).
+  /// The changes from the recorded configuration (`old`) to the active one (`new`).
   package private(set) var changes: [GenerationInputs.Change] = []
-  /// These are the DC/OS version, parameters and `genconf/` files that dcosforge recorded on the
-  /// node, corrected to match the node's active configuration.
+  /// The recorded inputs, corrected to match the active configuration.
   package private(set) var inputs: GenerationInputs
 
-  /// This name is shown for a difference in DC/OS's configuration ID that no parameter or file
-  /// explains, as with another build of DC/OS.
+  /// The name for a changed ID that no parameter or file explains, as with another DC/OS build.
   static let id = "configuration ID"
-  /// An edited script on a node that has no counterpart in `genconf/` is reported under this
-  /// directory prefix.
+  /// The prefix under which an edited script without a counterpart in `genconf/` is reported.
   private static let bin = "/opt/mesosphere/bin/"
 
-  /// This is true if the DC/OS configuration that dcosforge recorded on the node no longer matches
-  /// the active one, so that the record must be rewritten.
+  /// Whether the node's record must be rewritten to match the active configuration.
   package var outdatesRecord: Bool { changes.contains { !$0.name.hasPrefix(Self.bin) } }
 
-  /// Compares a node's active DC/OS configuration with the configuration that dcosforge recorded
-  /// there. Older records store some values only as hashes, which are resolved by matching them
-  /// against the `known` configurations.
+  /// Compares a node's active configuration with its record. Older records store some values only
+  /// as hashes, which are resolved against the `known` configurations.
   package init(_ active: ActiveConfiguration, known: [GenconfFiles]) {
     let record = active.record
     inputs = GenerationInputs(text: record.inputs)
@@ -83,15 +76,12 @@ package struct NodeDrift: Hashable, Sendable {
     }
   }
 
-  /// Returns true if the change edits an existing `genconf/` script. Editing a script on the node
-  /// does not change the configuration ID.
+  /// Returns whether the change edits a `genconf/` script, which keeps the configuration ID.
   private static func isScriptEdit(_ change: GenerationInputs.Change) -> Bool {
     change.old != nil && change.name.hasPrefix("genconf/") && !change.name.contains("/check_bins/")
   }
 
-  /// Returns true if a changed parameter or `genconf/` file can be compared with the node's active
-  /// configuration. That requires the node to store it in the same form in which dcosforge recorded
-  /// it.
+  /// Returns whether the node stores the changed input in the form in which it was recorded.
   private static func isComparable(
     _ change: GenerationInputs.Change, by node: RecoveredGenconf, isAdopted: Bool
   ) -> Bool {
@@ -105,9 +95,8 @@ package struct NodeDrift: Hashable, Sendable {
       || node.scripts[file] != nil && (isAdopted || node.movedPaths.isEmpty && !isInline)
   }
 
-  /// Returns true if the `genconf/` script differs from the installed script only by its CR LF line
-  /// endings. DC/OS converts them to LF on installation, but the record has the digest of the
-  /// original file.
+  /// Returns whether a script differs from the installed one only by CR LF line endings. DC/OS
+  /// converts them to LF, but the record has the digest of the original file.
   private static func differsOnlyInLineEndings(
     _ genconf: GenconfFiles, _ input: String, of node: RecoveredGenconf
   ) -> Bool {
@@ -117,9 +106,8 @@ package struct NodeDrift: Hashable, Sendable {
     return own.contains(0x0D) && own.replacing([0x0D, 0x0A], with: [0x0A]) == installed
   }
 
-  /// Returns the DC/OS configuration changes that were made on a node since it was imported, and
-  /// for which the local `files` still have the old value. `base` is the configuration that the
-  /// node had when it was imported.
+  /// Returns the changes on a node for which the local `files` still have the old value. `base` is
+  /// the configuration that the node had when it was imported.
   package static func changes(
     on active: ActiveConfiguration, since base: String, missingFrom files: GenerationInputs
   ) -> [GenerationInputs.Change] {
@@ -129,23 +117,19 @@ package struct NodeDrift: Hashable, Sendable {
     return NodeDrift(active, known: []).changes.filter { files.has($0.old, for: $0.name) }
   }
 
-  /// Returns the changes that were made to the node's DC/OS configuration outside dcosforge, and
-  /// that an upgrade to `wanted` would undo.
+  /// Returns the changes that an upgrade to `wanted` would undo.
   package func changes(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
     changes.filter { wanted[$0.name] != $0.new }
   }
 
-  /// Returns the changes that were made to the node's DC/OS configuration outside dcosforge, and
-  /// that an upgrade to `wanted` would undo. Changes that cannot be expressed in the cluster file
-  /// or `genconf/` are omitted.
+  /// Returns the changes missing from `wanted` that the cluster file or `genconf/` can express.
   package func edits(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
     changes(missingFrom: wanted).filter { $0.name != Self.id && !$0.name.hasPrefix(Self.bin) }
   }
 }
 
 extension GenerationInputs {
-  /// Returns a copy of these DC/OS configuration inputs in which those in `names` have the values
-  /// from `others`. A named input that `others` lacks is removed.
+  /// Returns a copy with the named inputs taken from `others`, or removed if it lacks them.
   package func taking(_ names: [String], from others: GenerationInputs?) -> GenerationInputs {
     let taken = names.compactMap { name in others?[name].map { "\(name) \($0)" } }
     let own = inputs.filter { !names.contains($0.name) }.map(\.line)

@@ -2,32 +2,25 @@ import ForgeGenconf
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Translates the list of configuration inputs that a node recorded at its DC/OS installation into
-/// the current format of that list. Format versions 1 to 3 recorded a parameter's source text
-/// instead of its value. That difference must not count as a change, or `up` would start an upgrade
-/// that nobody asked for.
+/// A translator of a node's recorded configuration inputs into the current format. Formats 1 to 3
+/// recorded a parameter's source text instead of its value. That must not count as a change, or
+/// `up` would start an upgrade that nobody asked for.
 struct RecordTranslator {
   private typealias Input = GenerationInputs.Input
 
   private let wanted: GenerationInputs
   private let parameters: [String: WrittenParameter]
-  /// This maps each configuration line, as an earlier dcosforge release would have recorded it on a
-  /// node, to the same line in the current format.
+  /// The lines in the current format, by their form in an earlier one.
   private var lines: [String: String] = [:]
-  /// This maps all the parameter lines that a node would have recorded in version 1 of the record
-  /// format to the current configuration inputs. The lines are matched as a whole, because version
-  /// 1 misread even the parameter names if the YAML file was enclosed in braces or indented as a
-  /// whole.
+  /// The current inputs, by all their parameter lines in format 1. The lines are matched as a
+  /// whole, because format 1 misread even the names if the whole YAML file was in braces or
+  /// indented.
   private var inputsByFormat1Lines: [Set<String>: [Input]] = [:]
 
-  /// These are the digests of the bundled `ip-detect` script as nodes recorded it in versions 1 and
-  /// 2 of the format that lists their configuration inputs. The two scripts differ only in their
-  /// comments.
+  /// The digests of the bundled `ip-detect` in formats 1 and 2. Only its comments differ.
   private static let bundledIPDetectDigests = (old: "c3f94f7a8ebbbc3b", new: "10f647146fca6da6")
 
-  /// Creates a translator that makes the configuration recorded by earlier dcosforge releases
-  /// comparable with the desired DC/OS configuration. `generated` is the configuration on the
-  /// bootstrap node, which is used to resolve recorded digests.
+  /// Creates a translator that resolves digests with `generated`, the bootstrap node's files.
   init(_ blueprint: Blueprint, generated: GenconfFiles?) {
     self.init(
       GenerationInputs(text: blueprint.generation.inputs), blueprint.wanted.genconf,
@@ -59,9 +52,7 @@ struct RecordTranslator {
     "\(parameter.name) \(GenerationInputs.spelling(of: parameter))"
   }
 
-  /// Converts the DC/OS configuration that a node recorded to the current format. If it is
-  /// equivalent to the desired configuration, the result is exactly the text that would be recorded
-  /// for the desired one.
+  /// Converts a record to the current format. An equivalent one yields exactly the wanted text.
   func translate(_ recorded: String, installed: Bool = true) -> String {
     let own = ReportText.lines(recorded).map(String.init)
     let isFixed = { (line: String) in
@@ -76,8 +67,8 @@ struct RecordTranslator {
     return GenerationInputs(text: text).changes(to: wanted).isEmpty ? wanted.text : text
   }
 
-  /// Converts one line of a node's recorded DC/OS configuration to the current format. Returns nil
-  /// for a YAML document marker or directive, which earlier formats also recorded.
+  /// Converts a line, or returns nil for a YAML document marker or directive, which earlier formats
+  /// also recorded.
   private func translate(line: String) -> String? {
     if let known = lines[line] { return known }
     guard !["---", "...", "%"].contains(where: line.hasPrefix) else { return nil }
@@ -104,8 +95,7 @@ struct RecordTranslator {
     return "\(name) \(isSame ? today : text)"
   }
 
-  /// Splits DC/OS's `config.yaml` into parameters line by line, skipping comments and blank lines.
-  /// This matches how nodes recorded their configuration in version 1 of dcosforge's record format.
+  /// Splits `config.yaml` into parameters line by line, as format 1 did.
   private static func format1(of config: [UInt8]) -> [WrittenParameter] {
     var parameters: [WrittenParameter] = []
     for line in String(decoding: config, as: UTF8.self).split(whereSeparator: \.isNewline) {
@@ -124,8 +114,7 @@ struct RecordTranslator {
 }
 
 extension ObservedCluster {
-  /// Returns a copy in which each node's recorded DC/OS configuration is translated to the current
-  /// format, and corrected to match the configuration that is active on the node.
+  /// Returns a copy with each node's record in the current format, and corrected for drift.
   func translated(for blueprint: Blueprint) -> ObservedCluster {
     let wanted = blueprint.generation.inputs
     var known = [wanted: wanted]
@@ -170,8 +159,7 @@ extension ObservedCluster {
 }
 
 extension Blueprint {
-  /// Returns true if any node has recorded a DC/OS version, installer or configuration that differs
-  /// from the cluster file and `genconf/`.
+  /// Returns whether any node has recorded inputs that differ from the wanted ones.
   package func hasOtherInputs(_ observed: ObservedCluster) -> Bool {
     observed.translated(for: self).nodes.values.contains { node in
       guard case .facts(let facts) = node else { return false }

@@ -2,40 +2,33 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This decides which nodes need an upgrade because they were installed with another DC/OS version,
-/// installer or configuration than the wanted one, and whether each change is allowed.
+/// A decision on which nodes need an upgrade, and whether each change is allowed.
 package struct UpgradeDecision: Sendable {
-  /// A verdict says whether a changed DC/OS version, installer, parameter or file may be applied to
-  /// running nodes. Its associated value gives the reason.
+  /// Whether a change may be applied to running nodes, with the reason.
   enum Verdict: Hashable, Sendable {
-    /// DC/OS documents that the change can be applied to running nodes.
+    /// A change that DC/OS documents for running nodes.
     case inPlace
-    /// The change is applied only if the operator passes `--accept-risk`.
+    /// A change that needs `--accept-risk`.
     case risky(String)
-    /// The change affects only nodes that are installed later.
+    /// A change that affects only nodes that are installed later.
     case newNodesOnly(String)
-    /// The change cannot be applied to a running cluster.
     case forbidden(String)
   }
 
-  /// These nodes need the upgrade. They are in the order of the cluster file.
+  /// The nodes that need the upgrade, in the order of the cluster file.
   private(set) var nodes: [NodeSpec] = []
-  /// The nodes that need the upgrade currently run these DC/OS versions.
+  /// The DC/OS versions that those nodes run.
   private(set) var releases: Set<DCOSVersion> = []
-  /// This is true if an earlier run has already passed the health check and taken the backup that
-  /// precede the upgrade.
+  /// Whether an earlier run has passed the health check and taken the backup before the upgrade.
   private(set) var isBegun = false
-  /// This node's record of its DC/OS installation shows that an earlier run has already begun the
-  /// upgrade.
+  /// A node whose record shows that an earlier run has begun the upgrade.
   private(set) var witness: NodeName?
-  /// These agents were interrupted during an upgrade, and only finishing the upgrade can make them
-  /// healthy.
+  /// The agents whose upgrade was interrupted. Only finishing it can make them healthy.
   private(set) var interruptedAgents: [NodeSpec] = []
-  /// This is true if a node that needs the upgrade runs an installation that dcosforge did not
-  /// generate.
+  /// Whether a node to be upgraded runs an installation that dcosforge did not generate.
   private(set) var changesForeignNodes = false
   private(set) var changes: [(change: GenerationInputs.Change, verdict: Verdict)] = []
-  /// This is true if the nodes that need the upgrade do not all need the same changes.
+  /// Whether the nodes to be upgraded need different changes.
   private(set) var isMixed = false
 
   /// Decides which nodes need an upgrade, by comparing the DC/OS version and configuration that
@@ -103,8 +96,6 @@ package struct UpgradeDecision: Sendable {
     isBegun = witness != nil || hasBegun && !hasForeignMaster
   }
 
-  /// Returns whether one change to DC/OS's version, installer or configuration may be applied to
-  /// running nodes.
   private static func verdict(
     on change: GenerationInputs.Change, _ old: GenerationInputs, _ new: GenerationInputs,
     active: DCOSVersion?, canRollBack: Bool
@@ -130,8 +121,8 @@ package struct UpgradeDecision: Sendable {
     }
   }
 
-  /// Returns the verdict on a rollback to an earlier DC/OS version. The first master that leads
-  /// with the later version changes the data that Marathon, Metronome and Mesos have stored.
+  /// Returns the verdict on a rollback. The first master that leads with the later version changes
+  /// the data that Marathon, Metronome and Mesos have stored.
   private static func rollbackVerdict(
     from: DCOSVersion, to: DCOSVersion, _ canRollBack: Bool
   ) -> Verdict {
@@ -155,21 +146,14 @@ package struct UpgradeDecision: Sendable {
         + (avoided.isEmpty ? "" : "; avoid \(avoided.joined(separator: ", "))"))
   }
 
-  /// Returns a line such as `resolvers: 8.8.8.8 → 1.1.1.1 (reason)` for each change for which
-  /// `reason` does not return nil.
+  /// Returns a line such as `resolvers: 8.8.8.8 → 1.1.1.1 (reason)` for each non-nil reason.
   func lines(_ reason: (Verdict) -> String?) -> [String] {
     changes.compactMap { change, verdict in
       reason(verdict).map { "\(change)" + ($0.isEmpty ? "" : " (\($0))") }
     }
   }
 
-  /// Each element describes a DC/OS configuration or version change that cannot be applied to
-  /// running nodes.
   var forbidden: [String] { lines { if case .forbidden(let why) = $0 { why } else { nil } } }
-  /// Each element describes a DC/OS configuration or version change that is applied only with
-  /// `--accept-risk`.
   var risks: [String] { lines { if case .risky(let why) = $0 { why } else { nil } } }
-  /// Each element describes a DC/OS configuration change that takes effect only on newly installed
-  /// nodes.
   var unaffected: [String] { lines { if case .newNodesOnly(let why) = $0 { why } else { nil } } }
 }

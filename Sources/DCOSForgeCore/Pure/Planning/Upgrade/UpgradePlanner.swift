@@ -2,7 +2,7 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// This planner changes the version or configuration of DC/OS on running nodes.
+/// A planner that changes the version or configuration of DC/OS on running nodes.
 struct UpgradePlanner {
   let blueprint: Blueprint
   let nodeStates: [NodeState]
@@ -15,8 +15,7 @@ struct UpgradePlanner {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// These remedies are offered when a change to DC/OS's version or configuration cannot be applied
-  /// to running nodes.
+  /// The remedies for a change that cannot be applied to running nodes.
   private var recoveryRemedies: [Remedy] {
     if let later = upgrade.releases.max(), later > spec.dcos.version {
       return [
@@ -34,8 +33,6 @@ struct UpgradePlanner {
     return [.revert(), rebuild]
   }
 
-  /// These refusals explain why the wanted version or configuration cannot be applied to the
-  /// running nodes.
   var refusals: [ForgeError] {
     if defersUpgrade, let new = nodeStates.first(where: { $0.installReason != nil }) {
       return [
@@ -110,8 +107,6 @@ struct UpgradePlanner {
     return drift.unlistedRefusal.map { [$0] } ?? []
   }
 
-  /// These warnings cover changes that do not reach running nodes, changes that `--accept-risk`
-  /// allowed, and the known issues of the upgrade path.
   var warnings: [String] {
     let steps = upgrade.releases.sorted().flatMap {
       UpgradePaths.warnings(from: $0, to: spec.dcos.version)
@@ -133,8 +128,6 @@ struct UpgradePlanner {
     return warnings
   }
 
-  /// These steps upgrade DC/OS on the nodes. The list is empty if every node already has the wanted
-  /// version and configuration.
   var steps: [PlannedStep] {
     guard !upgrade.nodes.isEmpty else { return [] }
     let masters = upgrade.nodes.filter { $0.role == .master }
@@ -166,9 +159,8 @@ struct UpgradePlanner {
     return steps + agentUpgrades(reason)
   }
 
-  /// These steps test a changed detection script, such as `ip-detect`, on each node before the
-  /// upgrade. Someone may have edited the script on a node because the version in `genconf/` fails
-  /// there.
+  /// The steps that test a changed detection script, such as `ip-detect`, before the upgrade.
+  /// Someone may have edited it on a node because the version in `genconf/` fails there.
   private var ipDetectSteps: [PlannedStep] {
     let byName = Dictionary(grouping: nodeStates, by: \.node.name)
     let wanted = GenerationInputs(text: blueprint.generation.inputs)
@@ -197,7 +189,6 @@ struct UpgradePlanner {
     }
   }
 
-  /// This refusal is set if an imported cluster needs an upgrade but has no bootstrap node.
   var bootstrapRefusal: ForgeError? {
     guard spec.imported != nil, spec.bootstrap == nil, !upgrade.nodes.isEmpty,
       upgrade.forbidden.isEmpty,
@@ -219,8 +210,7 @@ struct UpgradePlanner {
 }
 
 extension ObservedCluster {
-  /// Returns, for each of these nodes that has DC/OS installed, the configuration that it was
-  /// installed from and the version that it runs.
+  /// Returns each installed node with its recorded inputs and the version that it runs.
   fileprivate func installations(on specs: [NodeSpec]) -> [(NodeSpec, String, DCOSVersion?)] {
     let reports = specs.compactMap { node -> (NodeSpec, FactsReport)? in
       if case .facts(let facts)? = nodes[node.name] { (node, facts) } else { nil }
@@ -234,8 +224,8 @@ extension ObservedCluster {
 }
 
 extension Blueprint {
-  /// Returns a node whose record of its DC/OS installation shows that an earlier run began the
-  /// upgrade, and so already did the initial health check and backup. Returns nil if there is none.
+  /// Returns a node whose record shows that an earlier run began the upgrade, and so did the
+  /// initial health check and backup.
   package func nodeShowingUpgradeBegan(among facts: [NodeName: FactsReport]) -> NodeName? {
     let observed = ObservedCluster(hypervisors: [:], nodes: facts.mapValues { .facts($0) })
       .translated(for: self)
@@ -247,8 +237,8 @@ extension Blueprint {
 }
 
 extension UpgradeDecision {
-  /// Decides which nodes to upgrade, using each node's own record of what it was installed from.
-  /// The bootstrap node's record is not a reliable source, because that node may be off or new.
+  /// Decides which nodes to upgrade from each node's own record. The bootstrap node's record is not
+  /// reliable, because that node may be off or new.
   init(_ nodeStates: [NodeState], _ blueprint: Blueprint, _ observed: ObservedCluster) {
     let staying = nodeStates.filter { !$0.transition.createsVM && $0.facts != nil }.map(\.node)
     let masters = nodeStates.filter { $0.node.role == .master }.map(\.facts?.master)
@@ -259,8 +249,8 @@ extension UpgradeDecision {
       canRollBack: Self.canRollBack(to: blueprint.spec.dcos.version, masters))
   }
 
-  /// Returns true if the upgrade has begun and a node on which it failed is being recreated. In
-  /// that case, the bootstrap node may be the only node that still has a record of the upgrade.
+  /// Returns whether a node on which the upgrade failed is being recreated. The bootstrap node may
+  /// then have the only record of the upgrade.
   private static func isReimagingMidUpgrade(_ nodeStates: [NodeState], _ blueprint: Blueprint)
     -> Bool
   {
@@ -273,10 +263,9 @@ extension UpgradeDecision {
       }
   }
 
-  /// Returns true if a node's record of its DC/OS installation (`installed`) shows an unfinished
-  /// upgrade to the wanted version and configuration. A configuration that was corrected since then
-  /// counts as the same upgrade. A later DC/OS version does not, because it needs its own initial
-  /// health check and backup.
+  /// Returns whether a node's record shows an unfinished upgrade to `wanted`. A configuration that
+  /// was corrected since counts as the same upgrade. A later DC/OS version does not, because it
+  /// needs its own health check and backup.
   static func hasBegun(_ installed: String, to wanted: String) -> Bool {
     let old = GenerationInputs(text: installed)
     let new = GenerationInputs(text: wanted)
@@ -284,8 +273,7 @@ extension UpgradeDecision {
     return change == Upgrade.note(for: wanted) || old.version == new.version
   }
 
-  /// Returns true if it is certain that no master has been the leader with a DC/OS version later
-  /// than `version`.
+  /// Returns whether it is certain that no master has led with a version later than `version`.
   ///
   /// A service exits when it loses the leadership. So if exactly one master has a later version,
   /// and the services of all other masters have been running since before its upgrade, one of the
@@ -305,15 +293,13 @@ extension UpgradeDecision {
       && others.allSatisfy { $0.electing > 0 && $0.electing < activated }
   }
 
-  /// This is true if nodes that dcosforge installed differ from each other, and no interrupted
-  /// agent upgrade explains it. Nodes may differ after an upgrade has stopped at an agent, so that
-  /// the operator can revert that upgrade.
+  /// Whether nodes that dcosforge installed differ without an interrupted agent upgrade. After such
+  /// an interruption they may differ, so that the operator can revert the upgrade.
   fileprivate var isMixedWithoutCause: Bool {
     isMixed && !changesForeignNodes && interruptedAgents.isEmpty
   }
 
-  /// Returns the version change, such as `1.11.13 → 1.12.5`, or the changed parameters if the
-  /// version stays the same.
+  /// Returns the version change, such as `1.11.13 → 1.12.5`, or else the changed parameters.
   fileprivate func summary(to version: DCOSVersion) -> String {
     let old = releases.subtracting([version]).sorted().map(\.description)
     guard old.isEmpty else { return "\(old.joined(separator: ", ")) → \(version)" }

@@ -2,69 +2,61 @@ package import ForgeModel
 package import ForgePorts
 import ForgeSupport
 
-/// This is the state of the simulated ZooKeeper ensemble, and of the Mesos masters that use it for
-/// leader election.
+/// The simulated ZooKeeper ensemble, and the Mesos masters that elect their leader through it.
 package struct SimulatedEnsemble: Sendable {
-  /// This is one entry of Exhibitor's cluster status.
+  /// An entry of Exhibitor's cluster status.
   package struct Member: Hashable, Sendable {
     package var address: IPv4Address
-    /// Exhibitor's status code is 1 for down, 2 for not serving, and 3 for serving.
+    /// Exhibitor's status code: 1 for down, 2 for not serving, and 3 for serving.
     package var code: Int
     package var isLeader: Bool
   }
 
-  /// These are the masters' addresses from the installed configuration.
+  /// The masters' addresses from the installed configuration.
   package internal(set) var members: [IPv4Address] = []
-  /// This is the ZooKeeper leader, or nil if no quorum has elected one.
   package internal(set) var leader: IPv4Address?
-  /// This member also claims to be the leader while the `twoLeaders` fault lasts.
+  /// The member that also claims to lead while the `twoLeaders` fault lasts.
   package internal(set) var secondLeader: IPv4Address?
-  /// These members serve clients. The list is sorted, and includes the leader.
+  /// The members that serve clients, sorted and including the leader.
   package internal(set) var serving: [IPv4Address] = []
-  /// Every member has been serving under a single leader since this moment. It is nil while that is
-  /// not the case.
+  /// The moment since which every member has been serving under a single leader, if they are.
   package internal(set) var completeSince: Moment?
-  /// This is the first moment at which every member was serving under a single leader.
+  /// The first moment at which the ensemble was complete.
   package internal(set) var firstComplete: Moment?
-  /// This is the address of the leading Mesos master, or nil if there is none.
   package internal(set) var mesosLeader: IPv4Address?
-  /// These agents are registered with the leading Mesos master. The list is sorted.
+  /// The agents that are registered with the Mesos leader, sorted.
   package internal(set) var registered: [IPv4Address] = []
-  /// These agents have stopped, but the Mesos leader still lists them until they register again.
+  /// The stopped agents that the Mesos leader still lists until they register again.
   var disconnected: Set<IPv4Address> = []
   /// The moment at which each stopped agent was last in touch with a Mesos leader. An agent stays
   /// in the registry until it has missed its pings, so a new leader awaits it.
   var silentSince: [IPv4Address: Moment] = [:]
 
-  /// A drain has deactivated these agents.
+  /// The agents that a drain has deactivated.
   package internal(set) var drained: Set<IPv4Address> = []
-  /// These drained agents are still in Mesos's `DRAINING` state.
+  /// The drained agents that are still in Mesos's `DRAINING` state.
   var draining: Set<IPv4Address> = []
-  /// This maps the ID of every agent that Mesos has admitted to the agent's system disk and the
-  /// number in that ID. An admitted agent that Mesos neither lists nor has marked gone is
-  /// unreachable.
+  /// The system disk and ID number of every agent that Mesos has admitted, by agent ID. One that
+  /// Mesos neither lists nor has marked gone is unreachable.
   var admitted: [String: (disk: String, number: Int)] = [:]
-  /// The current Mesos leader has marked these unreachable agents as gone in its registry, but
-  /// still treats them as in transition, and rejects a second request (MESOS-9545).
+  /// The unreachable agents that the leader has marked gone in its registry. It still treats them
+  /// as in transition, and rejects a second request (MESOS-9545).
   var markingGone: Set<String> = []
-  /// This records, for each address, the highest number used in a simulated agent ID, because Mesos
-  /// never reuses an agent ID.
+  /// The highest number in an agent ID at each address, because Mesos never reuses an ID.
   var agentNumbers: [IPv4Address: Int] = [:]
 
-  /// These are all the DC/OS versions that a master has run while it was the Mesos leader.
+  /// The DC/OS versions that any master has run as the Mesos leader.
   package internal(set) var led: Set<DCOSVersion> = []
 
   var round = 0
-  /// The current Mesos leader was elected at this moment.
   var mesosElected = Moment(sinceStart: .zero)
 
   package var quorum: Int { members.count / 2 + 1 }
-  /// This is true if every member is serving under exactly one leader.
+  /// Whether every member is serving under exactly one leader.
   package var isComplete: Bool { completeSince != nil }
 }
 
 extension SimulatedWorld {
-  /// Returns the Mesos ID of the agent at the address.
   func agentID(_ address: IPv4Address) -> String {
     let node = disk(at: address).flatMap { machines[$0] }
     let number =
@@ -72,14 +64,12 @@ extension SimulatedWorld {
     return "S-\(address)" + (number == 0 ? "" : "-\(number)")
   }
 
-  /// Returns true if the master at the address runs ZooKeeper and is connected to the network.
   func isConnected(_ address: IPv4Address) -> Bool {
     guard let disk = disk(at: address), let node = machines[disk] else { return false }
     return node.isUp && node.runsZooKeeper && !isCutOff(disk)
   }
 
-  /// Updates the ensemble after a member has started, stopped or lost its network, and schedules an
-  /// election if the leader or the quorum is lost.
+  /// Updates the ensemble after a member has started, stopped or lost its network.
   mutating func membershipChanged() {
     let connected = ensemble.members.filter(isConnected)
     let before = (ensemble.leader, ensemble.serving)
@@ -108,7 +98,6 @@ extension SimulatedWorld {
     schedule(.follows(round: ensemble.round), within: timings.follow, disk: disk)
   }
 
-  /// Elects a random ZooKeeper leader among the connected members that can reach a quorum.
   mutating func elect(round: Int) {
     guard round == ensemble.round, ensemble.leader == nil else { return }
     let connected = ensemble.members.filter(isConnected)
@@ -132,7 +121,6 @@ extension SimulatedWorld {
     ensembleChanged()
   }
 
-  /// Makes the master on `disk` a serving follower, and copies the leader's data to it.
   mutating func follow(_ disk: String, round: Int) {
     guard round == ensemble.round, ensemble.leader != nil, let address = machines[disk]?.address,
       isConnected(address), canFollow(address), !ensemble.serving.contains(address)
@@ -144,14 +132,13 @@ extension SimulatedWorld {
     ensembleChanged()
   }
 
-  /// Ends the `twoLeaders` fault, in which a second member claims to be the leader.
   mutating func endSecondLeader() {
     guard ensemble.secondLeader != nil else { return }
     ensemble.secondLeader = nil
     ensembleChanged()
   }
 
-  /// Makes the ZooKeeper ensemble lose its leader, and schedules a new election.
+  /// Makes the ensemble lose its leader, and schedules a new election.
   mutating func flap(round: Int) {
     guard round == ensemble.round, ensemble.leader != nil else { return }
     ensemble.leader = nil
@@ -197,8 +184,8 @@ extension SimulatedWorld {
     }
   }
 
-  /// This is true if Mesos can elect a leader. Initializing its replicated log needs all masters.
-  /// After that, a quorum of the masters that have the log is enough.
+  /// Whether Mesos can elect a leader. Initializing its replicated log needs all masters. After
+  /// that, a quorum of the masters that have the log is enough.
   private var canElectMesos: Bool {
     let holders = ensemble.serving.count {
       disk(at: $0).flatMap { machines[$0]?.hasMesosLog } == true
@@ -206,13 +193,10 @@ extension SimulatedWorld {
     return ensemble.isComplete || holders >= ensemble.quorum
   }
 
-  /// Gives every serving master a replica of Mesos's replicated log.
   private mutating func fillMesosLogs() {
     for disk in ensemble.serving.compactMap(disk) { machines[disk]?.hasMesosLog = true }
   }
 
-  /// Elects one of the serving masters as the Mesos leader, and schedules the agents' registration
-  /// with it.
   mutating func electMesosMaster(round: Int) {
     guard round == ensemble.round, ensemble.mesosLeader == nil, canElectMesos else { return }
     let serving = ensemble.serving
@@ -242,8 +226,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Registers the agent on `disk` with the Mesos leader. Does nothing if there is no leader or the
-  /// agent cannot register.
+  /// Registers the agent on `disk` with the Mesos leader, if it can.
   mutating func register(_ disk: String) {
     if let node = machines[disk], node.isGone, node.isUp, ensemble.mesosLeader != nil {
       journal.append(
@@ -287,7 +270,6 @@ extension SimulatedWorld {
     schedule(.settles, within: timings.settling, disk: disk)
   }
 
-  /// Refreshes the view that a master's Exhibitor has of the ensemble, and schedules its next poll.
   mutating func pollExhibitor(_ disk: String, started: Moment) {
     guard let node = machines[disk], node.exhibitorStarted == started else { return }
     let view = exhibitorView
@@ -298,13 +280,12 @@ extension SimulatedWorld {
     schedule(.exhibitorPolls(started), after: exhibitorPeriod, disk: disk)
   }
 
-  /// Exhibitor polls the ensemble at this interval, which comes from `start_exhibitor.py` in
-  /// dcos/dcos.
+  /// Exhibitor's polling interval, from `start_exhibitor.py` in dcos/dcos.
   var exhibitorPeriod: Duration {
     ensemble.members.count == 1 ? .seconds(2) : timings.exhibitorPoll
   }
 
-  /// An Exhibitor that polled the ensemble now would see these member states.
+  /// The member states that an Exhibitor would see at this moment.
   var exhibitorView: [SimulatedEnsemble.Member] {
     let misreported = misreportedMember
     return ensemble.members.map { address in
@@ -317,8 +298,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Exhibitor wrongly reports this member as not serving while the `exhibitorDisagrees` fault
-  /// lasts.
+  /// The member that Exhibitor wrongly reports as not serving during `exhibitorDisagrees`.
   private var misreportedMember: IPv4Address? {
     for case .exhibitorDisagrees(let lasting) in faults {
       if let first = ensemble.firstComplete, now.since(first) >= lasting { continue }

@@ -4,10 +4,9 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// This contains every input of a simulated node's health report except the time, so it can serve
-/// as the report's cache key.
+/// Every input of a node's health report except the time, which serves as its cache key.
 struct SimulatedHealth: Hashable {
-  /// An injected fault substitutes this JSON for the node's own health records of the same kind.
+  /// The JSON that a fault substitutes for the node's health records of one kind.
   private struct Override: Hashable {
     var kind: String
     var json: String
@@ -23,7 +22,7 @@ struct SimulatedHealth: Hashable {
   private let isHealthy: Bool
   private let runsExhibitor: Bool
   private let hasDocker: Bool
-  /// This is true in the first five seconds of each minute, when DC/OS runs its periodic checks.
+  /// Whether it is the first five seconds of a minute, when DC/OS runs its periodic checks.
   private let isChecking: Bool
   private let failed: [HealthComponent]
   private let hasLostEtcdMembership: Bool
@@ -98,11 +97,10 @@ struct SimulatedHealth: Hashable {
     mesosMaster = world.mesosMaster(node)
   }
 
-  /// Returns true if a fault replaces or removes the node's health records of this kind.
+  /// Returns whether a fault replaces or removes the health records of this kind.
   func hides(_ kind: String) -> Bool { overrides.contains { $0.kind == kind } }
 
-  /// This is the simulated output of the node's health check script, without the final timestamp
-  /// line and end marker.
+  /// The output of the health script, without the final timestamp line and end marker.
   var text: String {
     var text = overrides.filter { !$0.json.isEmpty }.map { $0.json + "\n" }.joined()
     var records = request.role == .bootstrap ? host : host + member
@@ -117,8 +115,7 @@ struct SimulatedHealth: Hashable {
 
   // MARK: records
 
-  /// These lines of the simulated health report describe the node's operating system rather than
-  /// DC/OS's services.
+  /// The records about the node's operating system.
   private var host: [HealthReport.Record] {
     [
       .installation(installation), .clock(clock),
@@ -134,7 +131,7 @@ struct SimulatedHealth: Hashable {
     ]
   }
 
-  /// These lines of the simulated health report describe DC/OS's services on a master or an agent.
+  /// The records about DC/OS's services on a master or an agent.
   private var member: [HealthReport.Record] {
     var records: [HealthReport.Record] = []
     if let zooKeeper { records.append(.zooKeeper(zooKeeper)) }
@@ -222,7 +219,7 @@ extension SimulatedWorld {
     disk(at: address).flatMap { machines[$0] }?.isUp != true
   }
 
-  /// Returns true if all of the node's DC/OS services other than ZooKeeper and Exhibitor work.
+  /// Returns whether all of the node's DC/OS services other than ZooKeeper and Exhibitor work.
   fileprivate func isHealthy(_ node: SimulatedNode) -> Bool {
     if node.isGone { return node.dcosStarted != nil && ensemble.mesosLeader != nil }
     guard node.isSettled, ensemble.mesosLeader != nil, let address = node.address else {

@@ -4,15 +4,13 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// This contains the results of a simulated node's health probes: its peers' ports, its units'
-/// uptimes, and the Mesos leader's tasks.
+/// The results of a node's probes of its peers' ports, its units' uptimes and Mesos's tasks.
 struct SimulatedProbes: Hashable {
   private var failedPortProbes: [HealthReport.PortProbeRecord] = []
   private var listeners: [Int] = []
   private var ages = ""
   private var listed: [IPv4Address] = []
-  /// The Mesos leader reports failed tasks on these agents, and gives `minute` as the time of the
-  /// failures.
+  /// The agents on which the Mesos leader reports tasks that failed at `minute`.
   private var failing: [IPv4Address] = []
   private var minute: Int64 = 0
   private(set) var leadsMesos = false
@@ -80,7 +78,7 @@ struct SimulatedProbes: Hashable {
       + #""frameworks":[\#(frameworks.joined(separator: ","))]}"#
   }
 
-  /// This is Mesos's task list as JSON, with two failed tasks for each agent whose executors fail.
+  /// Mesos's task list as JSON, with two failed tasks for each failing agent.
   var tasks: String {
     let tasks = failing.flatMap { agent in
       ["web", "db"].map { name -> String in

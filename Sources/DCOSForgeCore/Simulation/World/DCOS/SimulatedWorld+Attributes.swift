@@ -1,17 +1,16 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// This is the state of a simulated agent's Mesos attributes and zone.
+/// The Mesos attributes and zone of a simulated agent.
 struct SimulatedAttributes: Sendable {
   var files = AttributeRecord()
-  /// The agent read these attributes when it last started.
+  /// The attributes that the agent read when it last started.
   var running = AttributeRecord()
-  /// This records the attributes that the agent last registered with, and the number of the boot in
-  /// which it did so.
+  /// The attributes that the agent last registered with, and the number of that boot.
   var checkpoint: (info: AttributeRecord, boot: Int)?
 
-  /// This is true if the agent exits at every start, because its attributes changed in a way that
-  /// the `additive` policy forbids (`src/slave/compatibility.cpp` in Mesos).
+  /// Whether the agent exits at every start, because the `additive` policy forbids the change of
+  /// its attributes (`src/slave/compatibility.cpp` in Mesos).
   var isIncompatible: Bool {
     guard let old = checkpoint?.info else { return false }
     let pairs = running.configured.split(separator: ";")
@@ -74,8 +73,7 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Simulates an attribute that the operator set by hand, and that the agent has already
-  /// registered with.
+  /// Simulates an attribute that was set by hand, and that the agent has registered with.
   package func setAttribute(_ name: String, to value: String, on agent: NodeName) {
     change { world in
       guard let node = world.node(agent) else { return }

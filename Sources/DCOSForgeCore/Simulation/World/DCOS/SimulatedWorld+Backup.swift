@@ -1,21 +1,20 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This represents ZooKeeper's data on one simulated master.
+/// ZooKeeper's data on one simulated master.
 package struct SimulatedData: Hashable, Sendable {
   package var content = "initial"
-  /// The epoch increases with each election, and the data with the highest epoch wins the next one.
+  /// A number that each election increases. The data with the highest one wins the next election.
   var epoch = 0
-  /// These are the master addresses that a restore from a backup has recorded in ZooKeeper as the
-  /// members of CockroachDB and etcd.
+  /// The masters that a restore has recorded in ZooKeeper as members of CockroachDB and etcd.
   var members: [IPv4Address] = []
-  /// This is true if ZooKeeper's `currentEpoch` file is empty, as after an interrupted write.
+  /// Whether ZooKeeper's `currentEpoch` file is empty, as after an interrupted write.
   var hasTornEpoch = false
 
   var isEmpty: Bool { epoch == 0 && members.isEmpty }
 }
 
-/// This extension simulates the backup, restore and repair of ZooKeeper's data.
+/// The backup, restore and repair of ZooKeeper's data.
 extension SimulatedWorld {
   private static let restoreFence = "dcosforge: a restore is in progress"
 
@@ -45,7 +44,6 @@ extension SimulatedWorld {
     machines[disk]?.modes[Self.backupPath] = 0o600
   }
 
-  /// Gives the new leader the newest data among the voters, and increments its epoch.
   mutating func beginEpoch(of leader: IPv4Address, among voters: [IPv4Address]) {
     let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max {
       $0.epoch < $1.epoch
@@ -55,8 +53,7 @@ extension SimulatedWorld {
     machines[disk]?.data = data
   }
 
-  /// This is the message of an invariant violation if masters without data could form a quorum and
-  /// overwrite a surviving master's data. Otherwise it is nil.
+  /// A violation if masters without data could form a quorum and overwrite a survivor's data.
   var emptyQuorumViolation: String? {
     let masters = nodes.filter { $0.installedRole == .master }
     guard ensemble.leader == nil,

@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import FoundationEssentials
 
-/// This extension simulates a node's responses to queries about the cluster.
+/// A node's responses to queries about the cluster.
 extension SimulatedWorld {
   private struct Answer: Hashable {
     var kind: ClusterQuery.Request.Kind
@@ -90,8 +90,7 @@ extension SimulatedWorld {
         + reservedResources(of: node.name) + "}")
   }
 
-  /// Returns the `reserved_resources_full` JSON member, in which both the agent and the Mesos
-  /// leader list the agent's persistent volumes.
+  /// Returns the JSON member in which both the agent and the leader list its persistent volumes.
   func reservedResources(of agent: NodeName?, listedAs id: String? = nil) -> String {
     let volumes = persistentVolumes(on: agent, listedAs: id).map {
       #"{"name":"disk","disk":{"persistence":{"id":"\#($0)"}}}"#

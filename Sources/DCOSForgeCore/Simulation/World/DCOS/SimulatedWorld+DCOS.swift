@@ -55,8 +55,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Returns the configuration in the form that DC/OS stores on its nodes, where `master_list` is a
-  /// JSON array inside a string.
+  /// Returns the configuration as DC/OS stores it, with `master_list` as JSON inside a string.
   private static func stored(_ config: [UInt8], masters: [IPv4Address]) -> [UInt8] {
     let others = config.split(separator: 0x0A).filter {
       !$0.starts(with: "master_list:".utf8) && $0.first != UInt8(ascii: "-")
@@ -65,8 +64,7 @@ extension SimulatedWorld {
     return Array(others.joined(separator: [0x0A])) + Array("\nmaster_list: '[\(list)]'\n".utf8)
   }
 
-  /// Returns the addresses in the configuration's `master_list`, which may be a YAML block or flow
-  /// sequence.
+  /// Returns the addresses in `master_list`, which may be a YAML block or flow sequence.
   static func masters(in config: [UInt8]) -> [IPv4Address] {
     let lines = String(decoding: config, as: UTF8.self).split(whereSeparator: \.isNewline)
     guard let start = lines.firstIndex(where: { $0.hasPrefix("master_list:") }) else { return [] }
@@ -80,8 +78,6 @@ extension SimulatedWorld {
     }
   }
 
-  /// Returns the generated files that the bootstrap node serves at `url`, or nil if nothing is
-  /// served there.
   func served(at url: String) -> SimulatedNode.Generated? {
     let parts = url.dropFirst("http://".count).split(separator: ":")
     guard parts.count == 2, let address = IPv4Address(parts[0]), let port = Int(parts[1]),
@@ -98,8 +94,7 @@ extension SimulatedWorld {
     served(at: url).map { Self.release(in: $0.inputs) }
   }
 
-  /// Returns the part of an installation's duration that is spent downloading and unpacking
-  /// packages. The share of two thirds is an assumption.
+  /// Returns the time to download and unpack packages. The share of two thirds is an assumption.
   static func unpacking(in installation: Duration) -> Duration { installation * 2 / 3 }
 
   /// Starts `dcos_install.sh`, which keeps running even if the SSH connection closes.
@@ -150,9 +145,8 @@ extension SimulatedWorld {
     startDCOS(disk)
   }
 
-  /// Interrupts a running installation, as a reboot does. In its second half, `dcos-setup` is
-  /// already enabled, and the installation resumes after the boot. In its first half, nothing of it
-  /// remains.
+  /// Interrupts an installation, as a reboot does. In its second half, `dcos-setup` is already
+  /// enabled, so it resumes after the boot. In its first half, nothing of it remains.
   mutating func interruptInstallation(_ disk: String) {
     guard let node = machines[disk], let installation = node.installation else { return }
     let passed = now.since(installation.begins)
@@ -168,7 +162,6 @@ extension SimulatedWorld {
     emit(.dcos(name, state))
   }
 
-  /// Resumes an interrupted installation or starts DC/OS after the node has booted.
   mutating func resumeDCOS(_ disk: String) {
     guard let node = machines[disk] else { return }
     if let installation = node.installation {
@@ -180,7 +173,6 @@ extension SimulatedWorld {
     }
   }
 
-  /// Starts DC/OS's services on an installed node.
   mutating func startDCOS(_ disk: String) {
     guard let node = machines[disk], let role = node.installedRole, !node.isHalfUpgraded,
       node.failedMounts.isEmpty

@@ -3,13 +3,11 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// This extension simulates the output of the node scripts that read the ZooKeeper quorum and the
-/// node's health.
+/// The output of the node scripts that read the ZooKeeper quorum and the node's health.
 extension SimulatedWorld {
   // MARK: quorum
 
-  /// This is the cache key for the simulated output of the script that reads the ZooKeeper quorum.
-  /// It contains everything that this output depends on.
+  /// Everything that the output of the quorum script depends on, which serves as its cache key.
   private struct QuorumView: Hashable {
     var observer: QuorumReport.ObserverRecord
     var servers: [ZooKeeperResponse.Record]
@@ -94,8 +92,7 @@ extension SimulatedWorld {
         account.hides(HealthReport.TimeRecord.kind) ? nil : .init(began: time, ended: time)))
   }
 
-  /// Returns the partial health output that a node with the `answersSlowly` fault prints before the
-  /// timeout, or nil for any other node or task.
+  /// Returns the partial health output of a node with the `answersSlowly` fault.
   func outputBeforeTimeout(of task: NodeTask, on disk: String) -> String? {
     guard case .readHealth(let request) = task, let node = machines[disk] else { return nil }
     for case .answersSlowly(node.name, let count) in faults {

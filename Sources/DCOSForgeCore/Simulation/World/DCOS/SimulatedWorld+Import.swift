@@ -1,8 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This extension simulates the node scripts that import and adopt a cluster that dcosforge did not
-/// install.
+/// The node scripts that import and adopt a cluster that dcosforge did not install.
 extension SimulatedWorld {
   func description(of node: SimulatedNode) -> CommandResult {
     var about = NodeDescription.Record(
@@ -15,8 +14,7 @@ extension SimulatedWorld {
     return Self.printed(NodeDescription.text(about, installation(of: node), active(on: node)))
   }
 
-  /// Returns the node's package listing. A simulated node has only package names, and no package
-  /// files.
+  /// Returns the node's package names. A simulated node has no package files.
   func packages(_ request: PackageRequest, of node: SimulatedNode) -> CommandResult {
     guard request == .build else { return Self.printed(NodeReport.end) }
     let version = active(on: node).version ?? .default
@@ -36,9 +34,8 @@ extension SimulatedWorld {
     return active
   }
 
-  /// Returns the node's active DC/OS configuration if it was changed outside dcosforge, so that the
-  /// node's installation record is outdated. Returns nil otherwise, and during an unfinished
-  /// upgrade.
+  /// Returns the active configuration if the node's record is outdated and no upgrade is
+  /// unfinished.
   func drift(on node: SimulatedNode) -> ActiveConfiguration? {
     node.staleRecord == nil || node.unfinishedChange != nil ? nil : active(on: node)
   }

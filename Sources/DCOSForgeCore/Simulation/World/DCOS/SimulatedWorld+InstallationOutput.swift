@@ -1,8 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This extension simulates the output of the node scripts that generate, serve, fetch, preflight
-/// and install DC/OS.
+/// The output of the node scripts that generate, serve, fetch, preflight and install DC/OS.
 extension SimulatedWorld {
   func generated(
     _ wanted: GenerateRequest, _ taskSchedule: TaskSchedule, _ node: SimulatedNode
@@ -106,7 +105,6 @@ extension SimulatedWorld {
       StageReport(taskSchedule.steps.isEmpty ? .present : .staged, detail: "70 packages").text)
   }
 
-  /// Returns the result of downloading `dcos_install.sh` from the bootstrap node.
   private func installer(_ wanted: Installation) -> FetchedInstaller {
     let url = wanted.bootstrapURL + "/dcos_install.sh"
     return served(at: wanted.bootstrapURL).map {
@@ -114,8 +112,7 @@ extension SimulatedWorld {
     } ?? FetchedInstaller(url: url, sum: "", status: 7, http: 0, error: "Connection refused")
   }
 
-  /// Returns true if the served `dcos_install.sh` has the expected checksum, so that a node will
-  /// run it.
+  /// Returns whether the served `dcos_install.sh` has the checksum that lets a node run it.
   func installs(_ wanted: Installation) -> Bool {
     served(at: wanted.bootstrapURL)?.installer == wanted.installer
   }
@@ -152,7 +149,7 @@ extension SimulatedWorld {
 }
 
 extension SimulatedNode {
-  /// This is the installation state as the node scripts print it.
+  /// The installation state as the node scripts print it.
   var scriptState: String {
     switch dcos {
     case .absent: "absent"
@@ -162,14 +159,11 @@ extension SimulatedNode {
     }
   }
 
-  /// This is the explanation that a simulated node reports with the state of its DC/OS
-  /// installation, such as why it is broken.
   var scriptDetail: String {
     if case .broken(let detail) = dcos { detail } else { "simulated" }
   }
 
-  /// This is the name of the node's role file in `/etc/mesosphere/roles`, or empty if there is
-  /// none.
+  /// The name of the node's role file in `/etc/mesosphere/roles`, or empty if there is none.
   var roleFiles: String {
     (installedRole ?? installation?.wanted.role)?.installerArgument ?? ""
   }

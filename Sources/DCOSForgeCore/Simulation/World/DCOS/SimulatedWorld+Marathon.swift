@@ -3,15 +3,14 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// This simulates the parts of Marathon that dcosforge uses to run a test task on each agent.
+/// The parts of Marathon that dcosforge uses to run a trial task on each agent.
 struct SimulatedMarathon: Sendable {
   struct App: Sendable {
-    /// This is the value of the label that marks an app as one of dcosforge's test apps. It is nil
-    /// for a user's app.
+    /// The value of the label that marks a trial app, or nil for a user's app.
     var run: String?
     var hostname = ""
     var created = Moment(sinceStart: .zero)
-    /// A watchdog process on a master deletes the test app at this moment.
+    /// The moment at which a watchdog on a master deletes the trial app.
     var expires: Moment?
   }
 
@@ -20,19 +19,18 @@ struct SimulatedMarathon: Sendable {
   var residents: [String: ResidentApp] = [:]
   /// The number of persistent volumes ever created, which makes each ID unique.
   var volumeCount = 0
-  /// The next requests to Marathon fail with these HTTP status codes, in order.
+  /// The HTTP status codes with which the next requests fail, in order.
   var errors: [Int] = []
   var fullAgents: Set<IPv4Address> = []
   /// The agents whose CPUs are all reserved for the role `kafka`.
   var reservedAgents: Set<IPv4Address> = []
-  /// Mesos silently withholds the offers of these agents, as it does to enforce a quota.
+  /// The agents whose offers Mesos silently withholds, as it does to enforce a quota.
   var unoffered: Set<IPv4Address> = []
-  /// This is true if agents have persistent volumes of apps that the masters no longer know since
-  /// lost masters were recreated.
+  /// Whether agents have persistent volumes of apps that the recreated masters do not know.
   var hasOrphanedVolumes = false
 
-  /// Returns the JSON members for an agent's used and reserved resources in Mesos's agent list.
-  /// `reserved` is the member that lists the agent's usual reservations.
+  /// Returns the JSON members for an agent's used and reserved resources. `reserved` is the member
+  /// for its usual reservations.
   func usage(of agent: IPv4Address, reserved: String) -> String {
     if reservedAgents.contains(agent) {
       return #""used_resources":{"cpus":0,"mem":0},"used_resources_full":[],"#
@@ -46,17 +44,15 @@ struct SimulatedMarathon: Sendable {
 }
 
 extension SimulatedWorld {
-  /// This corresponds to Marathon's `max_running_deployments` setting.
+  /// Marathon's `max_running_deployments` setting.
   private static let deploymentLimit = 100
 
-  /// These are Marathon's apps, without dcosforge's expired test apps, which the watchdog on a
-  /// master would have deleted.
+  /// The apps, without the expired trial apps that the watchdog would have deleted.
   var marathonApps: [String: SimulatedMarathon.App] {
     marathon.apps.filter { entry in entry.value.expires.map { now < $0 } ?? true }
   }
 
-  /// Applies one of dcosforge's requests about its test tasks to the simulated Marathon. Returns
-  /// what the script that sends the request on the master would print.
+  /// Applies a trial request, and returns what the script on the master would print.
   mutating func runTrial(_ request: TrialRequest, on master: SimulatedNode) -> String {
     marathon.apps = marathonApps
     let expires = now.advanced(by: TrialRequest.inactivityTimeout)

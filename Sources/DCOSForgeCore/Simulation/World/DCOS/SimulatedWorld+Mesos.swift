@@ -3,22 +3,19 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// This extension simulates the HTTP API of the Mesos masters. It follows `src/master/http.cpp` and
-/// `registrar.cpp` in Apache Mesos 1.9.0 and 1.11.0.
+/// The masters' HTTP API, after `src/master/http.cpp` and `registrar.cpp` in Mesos 1.9.0 and
+/// 1.11.0.
 extension SimulatedWorld {
-  /// This is the HTTP status code and body of a response from Mesos's operator API.
   typealias OperatorAnswer = (http: Int, text: String)
 
-  /// A newly elected master takes this long to recover its registry.
+  /// The time that a newly elected master takes to recover its registry.
   private static let registryRecovery = Duration.seconds(2)
-  /// A new leader waits this long for the agents in its registry to register again
-  /// (`agent_reregister_timeout`).
+  /// The time that a new leader waits for agents to register again (`agent_reregister_timeout`).
   private static let reregistration = Duration.seconds(600)
   /// The time after which a leader declares a silent agent unreachable: 20 pings of 15 s.
   private static let pingTimeout = Duration.seconds(300)
 
-  /// Every agent reports this Unix time as its start time. The simulation models only whether an
-  /// agent registered before or after it.
+  /// Every agent's start time, in Unix time. Only whether it registered before or after is modeled.
   static let agentStartTime = 1_800_000_000
 
   // MARK: masters
@@ -33,8 +30,8 @@ extension SimulatedWorld {
     ensemble.serving.filter { disk(at: $0).flatMap { machines[$0] }.map(runsMesosMaster) == true }
   }
 
-  /// This is the elected Mesos master, if there is one, and whether it has recovered its registry.
-  /// An election needs only ZooKeeper, but the recovery needs a quorum of Mesos masters.
+  /// The elected master, and whether it has recovered its registry. An election needs only
+  /// ZooKeeper, but the recovery needs a quorum of Mesos masters.
   var elected: (address: IPv4Address, isRecovered: Bool)? {
     guard let leader = ensemble.mesosLeader else { return nil }
     guard !isLogLost else { return (leader, false) }
@@ -45,8 +42,7 @@ extension SimulatedWorld {
     return running.first.map { ($0, running.count >= ensemble.quorum) }
   }
 
-  /// Simulates an HTTP request to the node's Mesos master, which redirects it to the elected
-  /// master.
+  /// Simulates a request to the node's Mesos master, which redirects it to the elected one.
   func mesos(
     _ path: String, through node: SimulatedNode,
     _ answer: (_ leader: IPv4Address, _ isRecovered: Bool) -> OperatorAnswer
@@ -60,8 +56,8 @@ extension SimulatedWorld {
     return HTTPResult(http: http, url: "http://\(leader):5050\(path)", text: text)
   }
 
-  /// Simulates a call of the operator API, which fails with status 503 until the registry is
-  /// recovered. Mesos's listing endpoints respond even before that.
+  /// Simulates a call of the operator API, which fails until the registry is recovered. Mesos's
+  /// listing endpoints respond even before that.
   func api(
     through node: SimulatedNode, _ answer: (IPv4Address) -> OperatorAnswer
   ) -> HTTPResult {
@@ -141,8 +137,7 @@ extension SimulatedWorld {
       + #""recovered_slaves":[\#(names.joined(separator: ","))]}"#
   }
 
-  /// Returns the agents in the registry that have not yet registered with the new leader. If `only`
-  /// is not nil, all other agents are ignored.
+  /// Returns the agents in the registry that have not yet registered with the new leader.
   private func recovered(among only: IPv4Address?) -> [IPv4Address] {
     guard now.since(ensemble.mesosElected) <= Self.reregistration else { return [] }
     let candidates =
@@ -162,7 +157,6 @@ extension SimulatedWorld {
     Self.printed(OperatorCall.text(api(through: node) { _ in taskSchedule.mesosAnswer }))
   }
 
-  /// Applies a call of the operator API that was sent to the node's Mesos master.
   mutating func applyOperatorCall(_ call: OperatorCall, through node: SimulatedNode)
     -> OperatorAnswer
   {
@@ -206,8 +200,7 @@ extension SimulatedWorld {
     return (200, "")
   }
 
-  /// Ends the agent's drain, or retries later if a disconnected scheduler cannot acknowledge that
-  /// its tasks were killed.
+  /// Ends the drain, or retries later if a disconnected scheduler cannot acknowledge the kills.
   mutating func endDrain(_ agent: IPv4Address) {
     guard ensemble.draining.contains(agent) else { return }
     guard !faults.contains(.schedulerDisconnected), !faults.contains(.schedulerReplaced) else {
@@ -225,7 +218,7 @@ extension SimulatedWorld {
     markGone(agentID(agent))
   }
 
-  /// Marks the agent with this ID as gone, so that it can never register again.
+  /// Marks the agent as gone, so that it can never register again.
   private mutating func markGone(_ id: String) {
     // A leader keeps awaiting an agent that it has recovered from the registry (MESOS-9739).
     ensemble.silentSince = ensemble.silentSince.filter { address, since in

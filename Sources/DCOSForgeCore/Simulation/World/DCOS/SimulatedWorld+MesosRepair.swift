@@ -2,10 +2,9 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This extension simulates Mesos's replicated log and agent checkpoints, and their repair.
+/// Mesos's replicated log and agent checkpoints, and their repair.
 extension SimulatedWorld {
-  /// This is true if fewer than a quorum of masters have a replica of Mesos's log, so that an empty
-  /// replica cannot catch up.
+  /// Whether fewer than a quorum of masters have a replica, so that an empty one cannot catch up.
   var isLogLost: Bool {
     let lost = faults.count { if case .replicaLost = $0 { true } else { false } }
     return lost > 0 && ensemble.members.count - lost < ensemble.quorum

@@ -1,12 +1,11 @@
 import ForgeDCOS
 import ForgeModel
 
-/// This extension simulates TCP connectivity between nodes, and its effect on ZooKeeper and Mesos.
-/// The ports come from `gen/dcos-config.yaml` in dcos/dcos. They are deliberately not shared with
-/// the health checks, so that the simulation can expose a wrong port there.
+/// TCP connectivity between nodes, and its effect on ZooKeeper and Mesos. The ports come from
+/// `gen/dcos-config.yaml` in dcos/dcos. They are deliberately not shared with the health checks, so
+/// that the simulation can expose a wrong port there.
 extension SimulatedWorld {
-  /// Returns true if packets from `source` arrive at the port of `target`, even if nothing listens
-  /// there. Both VMs must be running.
+  /// Returns whether packets between running VMs arrive at the port, even if nothing listens.
   package func reaches(from source: SimulatedNode, to target: SimulatedNode, port: Int) -> Bool {
     guard source.isUp, target.isUp else { return false }
     return source.disk == target.disk
@@ -24,8 +23,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Returns true if no fault drops packets from `source` to the port of `target`. It does not
-  /// check that the VMs are running.
+  /// Returns whether no fault drops packets to the port, whether or not the VMs run.
   func isOpen(_ source: IPv4Address, _ target: IPv4Address, _ port: Int) -> Bool {
     guard !faults.isEmpty, source != target, let from = name(at: source), let to = name(at: target)
     else { return true }
@@ -38,16 +36,15 @@ extension SimulatedWorld {
 
   // MARK: ZooKeeper
 
-  /// Returns true if two ZooKeeper servers can exchange votes, which needs port 3888 in both
-  /// directions. The server with the higher ID closes an incoming connection and connects back
-  /// (`QuorumCnxManager.java`). This model is pessimistic, because one direction is enough if that
+  /// Returns whether two ZooKeeper servers can exchange votes, which needs port 3888 both ways. The
+  /// server with the higher ID closes an incoming connection and connects back
+  /// (`QuorumCnxManager.java`). The model is pessimistic, because one direction is enough if that
   /// server happens to connect first.
   private func canExchangeVotes(_ one: IPv4Address, _ other: IPv4Address) -> Bool {
     isOpen(one, other, 3888) && isOpen(other, one, 3888)
   }
 
-  /// Returns the members that could vote for the candidate and then follow it, including the
-  /// candidate itself.
+  /// Returns the members that could vote for the candidate and follow it, including itself.
   func voters(for candidate: IPv4Address, among members: [IPv4Address]) -> [IPv4Address] {
     members.filter { canExchangeVotes($0, candidate) && isOpen($0, candidate, 2888) }
   }
@@ -56,9 +53,8 @@ extension SimulatedWorld {
     members.filter { voters(for: $0, among: members).count >= ensemble.quorum }
   }
 
-  /// Returns true if the member can follow the current ZooKeeper leader. An existing follower needs
-  /// only port 2888. A joining member must first receive votes from the leader and from a quorum
-  /// (`FastLeaderElection.java`).
+  /// Returns whether the member can follow the leader. A follower needs only port 2888. A joining
+  /// member first needs votes from the leader and a quorum (`FastLeaderElection.java`).
   func canFollow(_ member: IPv4Address) -> Bool {
     guard let leader = ensemble.leader, isOpen(member, leader, 2888) else { return false }
     let serving = ensemble.serving
@@ -69,14 +65,13 @@ extension SimulatedWorld {
 
   // MARK: Mesos
 
-  /// Returns true if the master can reach a quorum of the log's replicas. Both directions must be
+  /// Returns whether the master can reach a quorum of the log's replicas. Both directions must be
   /// open, because libprocess sends its replies over a separate connection.
   func canWriteLog(_ master: IPv4Address, replicas: [IPv4Address]) -> Bool {
     replicas.count { isOpen(master, $0, 5050) && isOpen($0, master, 5050) } >= ensemble.quorum
   }
 
-  /// Returns true if a task that is launched on the agent now would run. It does not check whether
-  /// the agent is drained.
+  /// Returns whether a task launched on the agent would run, regardless of any drain.
   package func taskWouldStart(on agent: SimulatedNode) -> Bool {
     guard let elected, elected.isRecovered, let leader = machine(at: elected.address),
       let address = agent.address, ensemble.registered.contains(address)

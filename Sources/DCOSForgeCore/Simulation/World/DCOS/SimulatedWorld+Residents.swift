@@ -16,11 +16,11 @@ struct ResidentApp: Hashable, Sendable {
 
   /// The state of the instance as Marathon knows it.
   enum State: Hashable, Sendable {
-    /// The task has not been reported as ended, although its agent may be unreachable.
+    /// Not reported as ended, although its agent may be unreachable.
     case running
-    /// The task has ended, and Marathon waits for an offer of its volume.
+    /// Ended, and waiting for an offer of its volume.
     case waiting
-    /// Marathon has forgotten the volume, and waits for an offer of any agent.
+    /// Waiting for an offer of any agent, because Marathon has forgotten the volume.
     case released
   }
 
@@ -31,7 +31,6 @@ extension SimulatedNode {
   /// The directory in which Mesos keeps the persistent volumes of the root disk.
   static let volumesPath = "/var/lib/mesos/slave/volumes/roles/slave_public/"
 
-  /// The IDs of the persistent volumes that resident apps have on this node.
   var residentVolumes: [String] {
     files.keys.filter { $0.hasPrefix(Self.volumesPath) }
       .map { String($0.dropFirst(Self.volumesPath.count).prefix { $0 != "/" }) }.sorted()
@@ -39,8 +38,8 @@ extension SimulatedNode {
 }
 
 extension SimulatedWorld {
-  /// Starts an app on an agent, where it writes `content` to a new persistent volume. Returns
-  /// false, and does nothing, unless Mesos offers the agent's resources.
+  /// Starts an app that writes `content` to a new persistent volume. Returns false, and does
+  /// nothing, unless Mesos offers the agent's resources.
   @discardableResult
   mutating func startResidentApp(_ name: String, on agent: NodeName, writing content: String)
     -> Bool
@@ -57,8 +56,8 @@ extension SimulatedWorld {
     return true
   }
 
-  /// Returns the IDs of the agent's persistent volumes, of resident apps and of `hasVolume` faults.
-  /// The Mesos leader also remembers those of the agent with the ID `listed` after its VM is gone.
+  /// Returns the IDs of the agent's persistent volumes. The Mesos leader also remembers those of
+  /// the agent with the ID `listed` after its VM is gone.
   func persistentVolumes(on agent: NodeName?, listedAs listed: String? = nil) -> [String] {
     var ids = agent.flatMap(node)?.residentVolumes ?? []
     ids += marathon.residents.values.filter { $0.agentID == listed && !ids.contains($0.volume) }
@@ -69,8 +68,7 @@ extension SimulatedWorld {
 
   // MARK: Marathon's reactions
 
-  /// Applies an operator call that Mesos has accepted to the tasks on its agent. `isListed` is
-  /// false if the agent was unreachable.
+  /// Applies an accepted call to the agent's tasks. `isListed` is false if it was unreachable.
   mutating func endResidentTasks(after call: OperatorCall, isListed: Bool, on master: SimulatedNode)
   {
     let version = DCOSVersion(release(of: master)) ?? .default
@@ -109,8 +107,8 @@ extension SimulatedWorld {
     }
   }
 
-  /// Wipes the instances as `POST /v2/tasks/delete?wipe=true` does, and returns what the script
-  /// that sends the requests on the master would print.
+  /// Wipes the instances as `POST /v2/tasks/delete?wipe=true` does, and returns the script's
+  /// output.
   mutating func release(_ instances: [ResidentInstance], through master: SimulatedNode) -> String {
     if let error = marathonError(on: master) {
       return ResidentsReport.text(tasks: error, pods: error)

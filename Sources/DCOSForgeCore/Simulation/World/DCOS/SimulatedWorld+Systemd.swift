@@ -4,16 +4,16 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// Why a simulated unit is down.
+/// The reason why a simulated unit is down.
 struct UnitOutage: Hashable, Sendable {
   enum Kind: Hashable, Sendable {
-    /// Someone has stopped it, until the next start or boot.
+    /// Stopped by hand, until the next start or boot.
     case stopped
-    /// Every start ends in an error of its own.
+    /// Failing at every start, with an error of its own.
     case broken
-    /// Its last start failed, but the next would work.
+    /// Failed at its last start, although the next would work.
     case failed
-    /// It lacks what it needs in order to start.
+    /// Lacking what it needs in order to start.
     case waiting
   }
 
@@ -21,7 +21,7 @@ struct UnitOutage: Hashable, Sendable {
   var since: Moment
 }
 
-/// Simulates units that are stopped or broken, and those that cannot start without them.
+/// Units that are stopped or broken, and those that cannot start without them.
 extension SimulatedWorld {
   private static let docker = "docker.service"
 
@@ -66,7 +66,6 @@ extension SimulatedWorld {
     return found[node.disk] ?? node.outages
   }
 
-  /// Returns whether an injected outage keeps the component's main unit down.
   func isDown(_ component: HealthComponent, on node: SimulatedNode) -> Bool {
     guard hasUnitOutages, let unit = component.units(for: node.installedRole ?? .bootstrap).first
     else { return false }

@@ -3,11 +3,10 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// This extension simulates the uptime of a node's systemd units, and the ports that they listen
-/// on.
+/// The uptime of a node's systemd units, and the ports that they listen on.
 extension SimulatedWorld {
-  /// Returns the time since the component's unit last started, or nil if the unit is stopped or has
-  /// failed. A unit that is still waiting for a quorum or a leader counts as started.
+  /// Returns the time since the component's unit started, or nil if it is stopped or has failed. A
+  /// unit that is still waiting for a quorum or a leader counts as started.
   package func unitAge(_ component: HealthComponent, on node: SimulatedNode) -> Duration? {
     guard node.isUp, !faults.contains(.componentFails(node.name, component)),
       !isDown(component, on: node),
@@ -26,8 +25,8 @@ extension SimulatedWorld {
     return started.map { now.since($0) }
   }
 
-  /// Returns the sorted TCP ports on which DC/OS or its installer accepts connections from other
-  /// nodes. The ports come from `gen/dcos-config.yaml` and `packages/` in dcos/dcos.
+  /// Returns the sorted TCP ports on which DC/OS or its installer listens for other nodes. They
+  /// come from `gen/dcos-config.yaml` and `packages/` in dcos/dcos.
   package func listeningPorts(of node: SimulatedNode) -> [Int] {
     guard node.isListening else { return [] }
     var ports: [Int] = []

@@ -4,10 +4,8 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// This extension simulates the upgrade of DC/OS on running nodes.
+/// The upgrade of DC/OS on running nodes.
 extension SimulatedWorld {
-  /// Returns the generated files that the upgrade installs, or nil if the bootstrap node does not
-  /// serve files for the upgrade's version and configuration.
   private func served(for upgrade: Upgrade) -> SimulatedNode.Generated? {
     served(at: upgrade.bootstrapURL).flatMap { $0.inputs == upgrade.inputs ? $0 : nil }
   }
@@ -33,8 +31,7 @@ extension SimulatedWorld {
     taskSchedule.steps += [.work(.seconds(1), .startUpgrade(wanted)), .wait(.upgrade)]
   }
 
-  /// Simulates stopping DC/OS on the node and starting its upgrade, which keeps running even if the
-  /// SSH connection closes.
+  /// Stops DC/OS and starts the upgrade, which keeps running even if the SSH connection closes.
   mutating func startUpgrade(_ wanted: Upgrade, on disk: String) {
     guard var node = machines[disk], node.installedRole != nil else { return }
     if node.upgrade != nil { violation = "upgrade: two upgrades run at once on \(node.name)" }
@@ -124,15 +121,11 @@ extension SimulatedWorld {
     return DCOSVersion(own.major, own.minor, max(0, own.patch - 1)).description
   }
 
-  /// Returns the DC/OS version from a node's list of configuration inputs, whose first line is
-  /// `version X`. Returns an empty string if there is no such line.
   static func release(in inputs: String) -> String {
     guard inputs.hasPrefix("version ") else { return "" }
     return String(inputs.dropFirst("version ".count).prefix { $0 != "\n" })
   }
 
-  /// Returns a master's report of its version, when that version was activated, and since when it
-  /// has taken part in elections. Returns nil for any other node.
   func master(_ node: SimulatedNode) -> FactsReport.MasterRecord? {
     guard node.installedRole == .master else { return nil }
     func seconds(_ moment: Moment) -> Int64 {
@@ -143,8 +136,6 @@ extension SimulatedWorld {
       electing: node.runsZooKeeper ? seconds(node.electing) : 0)
   }
 
-  /// Returns the node's installation state, with the active version and configuration ID if DC/OS
-  /// is installed.
   func installation(of node: SimulatedNode) -> InstallationRecord {
     var record = InstallationRecord(
       state: node.scriptState, roles: node.roleFiles, detail: node.scriptDetail)
@@ -155,8 +146,7 @@ extension SimulatedWorld {
     return record
   }
 
-  /// Returns the node's record of the DC/OS version, installer and configuration that it was
-  /// installed from, or nil if it has no record.
+  /// Returns the node's record of the inputs that it was installed from.
   func installedFrom(_ node: SimulatedNode) -> String? {
     guard node.hasRecord else { return nil }
     let record = node.staleRecord ?? node.installedFrom

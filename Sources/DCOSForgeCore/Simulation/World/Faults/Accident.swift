@@ -1,25 +1,22 @@
 package import ForgeModel
 import ForgeSupport
 
-/// An accident is an everyday operator or host mistake between two runs, which must not cause
-/// dcosforge to lose data.
+/// An everyday mistake between two runs, which must not cause dcosforge to lose data.
 package enum Accident: Hashable, Sendable {
-  /// An agent was left out of the cluster file by mistake.
+  /// An agent that was left out of the cluster file.
   case missingLine(NodeName)
-  /// The file system of the storage pools is not mounted after a power cut.
+  /// A file system of the storage pools that is not mounted after a power cut.
   case unmountedPool
-  /// The node's domain was removed with `virsh undefine`, and logrotate has renamed its console
-  /// log.
+  /// A domain removed with `virsh undefine`, whose console log logrotate has renamed.
   case undefined(NodeName)
-  /// A disk was attached to the VM by hand.
+  /// A disk that was attached to the VM by hand.
   case attachedDisk(NodeName)
-  /// The VM is off, and its first data disk is missing from the pool.
+  /// A stopped VM whose first data disk is missing from the pool.
   case missingVolume(NodeName)
-  /// Another domain also uses the node's system disk.
+  /// Another domain that also uses the node's system disk.
   case sharedDisk(NodeName)
   case virsh(VirshAction, NodeName)
 
-  /// This is the affected node, or nil if the accident affects the whole pool.
   package var node: NodeName? {
     switch self {
     case .unmountedPool: nil

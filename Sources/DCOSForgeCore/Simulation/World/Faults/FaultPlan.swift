@@ -2,145 +2,124 @@ package import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// A fault is a failure or condition that can be injected into a simulated world.
+/// A failure or condition that can be injected into a simulated world.
 package enum Fault: Hashable, Sendable {
-  /// The n-th call to the hypervisor loses its connection. Calls are counted from 1, including
-  /// those that only list objects. If `afterEffect` is true, the call takes effect although the
-  /// caller sees an error.
+  /// A lost connection in the n-th hypervisor call, counted from 1 and including listings. With
+  /// `afterEffect`, the call takes effect although the caller sees an error.
   case hypervisorCall(Int, afterEffect: Bool)
-  /// The named hypervisor never responds.
+  /// A hypervisor that never responds.
   case hypervisorSilent(String)
-  /// The named hypervisor delays all calls for the duration `lasting`, beginning at the time `at`
-  /// after the start of the simulation.
+  /// A hypervisor that delays all calls, beginning `at` a time after the simulation's start.
   case hypervisorStalls(String, at: Duration, lasting: Duration)
-  /// The named hypervisor has no disk space to store a lease.
+  /// A hypervisor without the disk space to store a lease.
   case noSpaceForLease(String)
-  /// The n-th upload of a volume is interrupted partway.
+  /// An interruption partway through the n-th upload of a volume.
   case uploadCut(Int)
-  /// The node's sshd refuses the given number of connections.
+  /// An sshd that refuses the given number of connections.
   case connectionRefused(NodeName, times: Int)
-  /// The SSH connection drops during the n-th command or file transfer on the node, counted from 1.
+  /// A dropped SSH connection in the node's n-th command or file transfer, counted from 1.
   case connectionDropped(NodeName, atCommand: Int)
-  /// The node reboots during its first task of the given kind.
+  /// A reboot during the node's first task of the given kind.
   case reboot(NodeName, during: TaskKind)
-  /// The node's first boot takes longer by the given duration.
+  /// A delay of the node's first boot.
   case slowBoot(NodeName, by: Duration)
-  /// The node loses power at the given time after the start of the simulation.
+  /// A power cut at the given time after the simulation's start.
   case powersOff(NodeName, at: Duration)
-  /// Creating the n-th volume, counted from 1, fails because the hypervisor's disk is full. Later
-  /// volumes succeed.
+  /// A full disk when the n-th volume is created, counted from 1. Later volumes succeed.
   case diskFull(atVolume: Int)
-  /// The node's VM never finishes booting.
   case neverBoots(NodeName)
-  /// At each boot, the VM prints only this text on its console before the login prompt.
+  /// A VM that prints only this text on its console before the login prompt, at each boot.
   case prints(NodeName, String)
-  /// The VM ignores requests to shut down.
+  /// A VM that ignores requests to shut down.
   case neverPowersOff(NodeName)
-  /// The node's disk has lost its internal snapshots, as after `qemu-img convert`.
+  /// A disk that has lost its internal snapshots, as after `qemu-img convert`.
   case revertFails(NodeName)
-  /// cloud-init finishes with an error on the node.
   case cloudInitFails(NodeName)
-  /// The node presents an SSH host key other than the expected one.
   case wrongHostKey(NodeName)
-  /// The master's port 2181 is blocked for incoming connections, and its ports 2888 and 3888 are
-  /// blocked in both directions.
+  /// A master whose port 2181 is blocked inbound, and ports 2888 and 3888 in both directions.
   case portsBlocked(NodeName)
-  /// Packets from one node to a TCP port of another node are dropped. A nil port blocks every port.
+  /// Dropped packets from one node to a TCP port of another, or to every port if it is nil.
   case pathBlocked(from: NodeName, to: NodeName, port: Int?)
-  /// The agent stays registered, but each executor exits before its task starts.
+  /// An agent that stays registered, but whose executors exit before their tasks start.
   case executorsFail(NodeName)
-  /// The dnsmasq of the cluster's libvirt network is dead until that network is next updated.
+  /// A dead dnsmasq in the cluster's libvirt network, until that network is next updated.
   case dnsmasqDies
-  /// The bootstrap node's web server accepts connections but never responds.
+  /// A web server on the bootstrap node that accepts connections but never responds.
   case installerHangs
-  /// The node's clock never synchronizes with its time source.
   case clockNeverSyncs(NodeName)
-  /// The node's clock is two minutes ahead until a repair sets it.
+  /// A clock that is two minutes ahead until a repair sets it.
   case clockJumps(NodeName)
-  /// From its next start, the master's ZooKeeper cannot load its data until the data is moved
-  /// aside.
+  /// ZooKeeper data that cannot be loaded from the next start until it is moved aside.
   case zooKeeperCorrupt(NodeName)
-  /// The master's replica of Mesos's replicated log is empty, and can catch up only when a quorum
-  /// of masters has a replica.
+  /// An empty replica of Mesos's log, which catches up only when a quorum of masters has one.
   case replicaLost(NodeName)
-  /// The agent's tasks keep running while the Mesos agent is down.
+  /// Tasks that keep running while the Mesos agent is down.
   case executorsRemain(NodeName)
-  /// The agent has a persistent volume with this ID.
+  /// A persistent volume with this ID on the agent.
   case hasVolume(NodeName, String)
-  /// Installing the node's prerequisites fails the given number of times, or always if `times` is
-  /// nil.
+  /// A failure to install the prerequisites, which is permanent if `times` is nil.
   case prerequisiteFails(NodeName, times: Int?)
-  /// The node's `ip-detect` script prints this text instead of the node's address.
+  /// An `ip-detect` that prints this text instead of the node's address.
   case wrongDetectedIP(NodeName, String)
-  /// `dcos_generate_config.sh` rejects a parameter.
+  /// A parameter that `dcos_generate_config.sh` rejects.
   case generationRejected(parameter: String, message: String)
-  /// The named check of DC/OS's preflight fails on the node.
   case preflightFails(NodeName, check: String)
-  /// `dcos_install.sh` fails halfway once, and the next run can resume the installation.
+  /// A single failure halfway through `dcos_install.sh`, which the next run can resume.
   case installFails(NodeName)
-  /// `dcos_install.sh` fails and leaves a partial installation that only a wipe removes.
+  /// A failure of `dcos_install.sh` that leaves a partial installation, which only a wipe removes.
   case installBreaks(NodeName)
-  /// The node's DC/OS upgrade fails once in the given way, and the next run can resume it.
+  /// A single failure of the node's upgrade, which the next run can resume.
   case upgradeFails(NodeName, UpgradeFault = .exchange)
-  /// The installer for an upgrade contains a different DC/OS version than the cluster file
-  /// specifies.
+  /// An installer for an upgrade that has another DC/OS version than the cluster file.
   case wrongInstaller
-  /// Marathon's deployment of the app never finishes.
+  /// A Marathon deployment that never finishes.
   case deploys(app: String)
-  /// The agent never registers with the leading master.
   case neverRegisters(NodeName)
-  /// A component of the node never becomes healthy.
   case neverHealthy(NodeName)
-  /// A component of the node fails, so its units stop and its ports refuse connections.
+  /// A component whose units stop and whose ports refuse connections.
   case componentFails(NodeName, HealthComponent)
-  /// In the output of the node's health script, `json` replaces the line whose `record` field has
-  /// the given value. If `json` is empty, the line is omitted, as when a check hangs.
+  /// A replacement for the health script's line with this `record` field. An empty `json` omits the
+  /// line, as when a check hangs.
   case reports(NodeName, record: String, json: String)
-  /// The node prints only the given number of health records before the query times out.
+  /// A node that prints only this many health records before the query times out.
   case answersSlowly(NodeName, records: Int)
-  /// The leading Mesos master rejects one call of its operator API.
+  /// A single call of the operator API that the Mesos leader rejects.
   case callRefused
-  /// Marathon is disconnected from Mesos and acknowledges no status updates, so no drain can
-  /// finish.
+  /// A disconnected Marathon that acknowledges no status updates, so that no drain can finish.
   case schedulerDisconnected
-  /// As `schedulerDisconnected`, but for good, because another Marathon has taken its place.
+  /// A Marathon that is disconnected for good, because another has taken its place.
   case schedulerReplaced
-  /// After the first election, a second master claims to be the ZooKeeper leader for the given
-  /// duration.
+  /// A second master that claims to be the ZooKeeper leader after the first election.
   case twoLeaders(lasting: Duration)
-  /// After the first election, Exhibitor wrongly reports one member as not serving for the given
-  /// duration.
+  /// An Exhibitor that wrongly reports one member as not serving after the first election.
   case exhibitorDisagrees(lasting: Duration)
-  /// The ensemble loses its leader `times` times. Each loss happens once all members have been
-  /// serving for the duration `after`.
+  /// Repeated losses of the ZooKeeper leader, each once all members have served for `after`.
   case leaderFlaps(times: Int, after: Duration)
 }
 
-/// These are the ways in which the upgrade of DC/OS can fail on a node.
+/// A way in which the upgrade of DC/OS can fail on a node.
 package enum UpgradeFault: CaseIterable, Sendable {
-  /// The node fails to download the new DC/OS version's packages.
+  /// A failure to download the new packages.
   case fetch
-  /// Replacing the node's old DC/OS packages with the new ones fails.
+  /// A failure to replace the old packages with the new ones.
   case exchange
-  /// Mesos does not start after the upgrade until the fault is removed.
+  /// A Mesos that does not start after the upgrade until the fault is removed.
   case start
-  /// After a DC/OS upgrade, the agent registers with a new Mesos agent ID.
+  /// An agent that registers with a new ID after the upgrade.
   case identity
-  /// Docker restarts during the upgrade, which kills the agent's tasks.
+  /// A restart of Docker, which kills the agent's tasks.
   case tasks
-  /// The node runs an unexpected DC/OS version that someone installed by hand.
+  /// An unexpected DC/OS version that someone installed by hand.
   case thirdRelease
 }
 
-/// This enum mirrors the cases of ``NodeTask`` without their associated values.
+/// The cases of ``NodeTask`` without their associated values.
 package enum TaskKind: String, CaseIterable, Sendable {
-  /// The node runs a shell command that the operator supplied.
   case shell
   case awaitCloudInit = "await-cloud-init"
   case facts
   case configureTime = "configure-time"
   case clock
-  /// This node script installs DC/OS's prerequisites.
   case prepare
   case detectIP = "detect-ip"
   case reachPeers = "reach-peers"
@@ -165,20 +144,15 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case setAttributes = "set-attributes"
   case readQuorum = "read-quorum"
   case listAgents = "list-agents"
-  /// This node script makes a change through the operator API of the leading Mesos master.
   case callMesos = "call-mesos"
   case trial
   case releaseInstances = "release-instances"
   case readHealth = "read-health"
   case readLogs = "read-logs"
   case collectEvidence = "collect-evidence"
-  /// This node script queries the cluster's HTTP APIs, such as those of Mesos and Marathon.
   case ask
-  /// This node script removes the VM's identity from its disk, so that the disk can serve as the
-  /// base of new VMs.
   case seal
   case runScript = "run-script"
-  /// This node script authorizes an SSH key on the node.
   case authorize
   case setKeys = "set-keys"
   case setResolvers = "set-resolvers"
@@ -235,10 +209,9 @@ extension NodeTask {
   }
 }
 
-/// A fault plan lists the faults to inject into one simulated world.
+/// The faults to inject into one simulated world.
 package struct FaultPlan: Hashable, Sendable, ExpressibleByArrayLiteral {
-  /// These are the faults that have not been triggered yet, and those that stay in effect once
-  /// triggered.
+  /// The faults that have not been triggered yet, and those that stay in effect afterward.
   package var faults: [Fault]
 
   package init(_ faults: [Fault]) { self.faults = faults }

@@ -1,11 +1,8 @@
 package import ForgeModel
 import ForgeSupport
 
-/// This parses faults from the command line, in the forms `kind`, `kind=node`, `kind=node@time` and
-/// `kind@number`.
+/// The command-line syntax of faults: `kind`, `kind=node`, `kind=node@time` or `kind@number`.
 package struct FaultSyntax: Sendable {
-  /// Describes which arguments a kind of simulated fault takes on the command line: none, a node, a
-  /// node and a time, or a number.
   private enum Form: Sendable {
     case alone(Fault)
     case ofNode(@Sendable (NodeName) -> Fault)
@@ -46,11 +43,10 @@ package struct FaultSyntax: Sendable {
     ("exhibitor-disagrees", .alone(.exhibitorDisagrees(lasting: .seconds(60)))),
   ]
 
-  /// This lists the syntax of each fault, such as `powers-off=NODE@TIME`.
+  /// The syntax of each fault, such as `powers-off=NODE@TIME`.
   package static var patterns: [String] { forms.map { $0.kind + $0.form.pattern } }
 
-  /// Parses a fault. Throws a `configuration` error if the text is malformed or names a node that
-  /// is not in the cluster.
+  /// Parses a fault, or throws a `configuration` error if it is malformed or its node is unknown.
   package static func fault(_ text: String, of spec: ClusterSpec) throws(ForgeError) -> Fault {
     let words = text.split(separator: "@", maxSplits: 1).map(String.init)
     let head = (words.first ?? "").split(separator: "=", maxSplits: 1).map(String.init)

@@ -2,76 +2,59 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// A scenario describes one simulation: the starting state, the command, the faults and the
-/// interruption. A seed can generate all of them.
+/// The starting state, command, faults and interruption of one simulation.
 package struct Scenario: Hashable, Sendable {
-  /// Specifies how and when the first dcosforge command of a simulated scenario is stopped early.
+  /// The way in which the scenario's first command is stopped early.
   package enum Interruption: Hashable, Sendable {
-    /// The simulated dcosforge command is killed as soon as it has made this many changes to the
-    /// hypervisors and nodes.
+    /// A kill after this many changes to the hypervisors and nodes.
     case killAtChange(Int)
-    /// The simulated dcosforge command is killed as soon as it has written this many journal
-    /// records.
+    /// A kill after this many journal records.
     case killAtRecord(Int)
-    /// The simulated dcosforge command receives a first Ctrl-C, which asks it to stop gracefully,
-    /// after this many journal records.
+    /// A first Ctrl-C, which asks for a graceful stop, after this many journal records.
     case stopAtRecord(Int)
-    /// The simulated dcosforge command is canceled, as by a second Ctrl-C, after this many journal
-    /// records.
+    /// A cancellation, as by a second Ctrl-C, after this many journal records.
     case cancelAtRecord(Int)
-    /// The simulated dcosforge command is killed after this many executor jobs. A job ends at each
-    /// `await` that suspends.
+    /// A kill after this many executor jobs. A job ends at each `await` that suspends.
     case killAtJob(Int)
   }
 
-  /// This is the state of the cluster at the start of the simulation.
   package enum Beginning: String, Hashable, Sendable {
     case nothing
     case healthy
   }
 
-  /// The first dcosforge command of a simulated scenario, together with any edit of the cluster
-  /// file that it applies.
+  /// The scenario's first command, with any edit of the cluster file that it applies.
   package enum Act: Hashable, Sendable {
     case up
-    /// The scenario runs `wipe` on these nodes, with `--rejoin` if `rejoins` is true.
     case wipe([NodeName], rejoins: Bool)
-    /// The scenario runs `wipe --keep-data-disks` on these agents, after an `up` that gives each of
-    /// them a data disk.
+    /// `wipe --keep-data-disks` on these agents, after an `up` that gives each a data disk.
     case reimage([NodeName])
-    /// The scenario runs `up` with the next DC/OS version if `isRelease` is true, and otherwise
-    /// with a changed DC/OS configuration.
+    /// `up` with the next DC/OS version if `isRelease`, and otherwise with a changed configuration.
     case upgrade(isRelease: Bool)
-    /// The scenario runs `stop`, `start` or `restart` on these nodes. For `start`, their power is
-    /// cut first.
+    /// `stop`, `start` or `restart` on these nodes. For `start`, their power is cut first.
     case power(PowerAction, [NodeName])
-    /// The scenario runs `up` with new VM sizes, and with an additional data disk on each agent.
+    /// `up` with new VM sizes, and with another data disk on each agent.
     case resize
-    /// The scenario runs `up` with a Mesos attribute that some agents lack and others have with a
-    /// different value.
+    /// `up` with a Mesos attribute that some agents lack and others have with another value.
     case attributes
-    /// The scenario runs `up` with one authorized key replaced and with different DNS resolvers.
+    /// `up` with one authorized key replaced and with other DNS resolvers.
     case reconfigure
     case repair
     case destroy
   }
 
-  /// The seed determines all durations, the scheduling order, and every other random choice of the
-  /// simulation.
+  /// The seed of all durations, the scheduling order, and every other random choice.
   package var seed: UInt64
   package var beginning = Beginning.nothing
   package var act = Act.up
   package var faults: FaultPlan
-  /// This interrupts the scenario's first dcosforge command. If it is nil, that command runs to its
-  /// end.
   package var interruption: Interruption?
-  /// The final `destroy` is killed after this many changes to the hypervisors and nodes. If this is
-  /// nil, it is not killed.
+  /// The number of changes after which the final `destroy` is killed, if it is.
   package var destroyKillAtChange: Int?
-  /// If this is true, `destroy --keep-image` runs before the final `destroy`.
+  /// Whether `destroy --keep-image` runs before the final `destroy`.
   package var keepsImage = false
 
-  /// Creates a simulated test run that injects exactly the given faults, and no random ones.
+  /// Creates a scenario with exactly the given faults, and no random ones.
   package init(
     seed: UInt64, _ act: Act = .up, of beginning: Beginning = .nothing, faults: FaultPlan = .none,
     interruption: Interruption? = nil
@@ -83,8 +66,8 @@ package struct Scenario: Hashable, Sendable {
     self.interruption = interruption
   }
 
-  /// Generates the random scenario for a seed. Wipes and faults affect only the VMs that dcosforge
-  /// creates, because an existing machine must be repaired by its owner.
+  /// Returns the random scenario for a seed. Wipes and faults spare existing machines, because
+  /// their owner must repair them.
   package static func drawn(seed: UInt64, for spec: ClusterSpec) -> Scenario {
     var spec = spec
     spec.nodes.removeAll { $0.existing != nil }
@@ -153,8 +136,8 @@ package struct Scenario: Hashable, Sendable {
 }
 
 extension Scenario.Act {
-  /// Returns a random stop, start, restart, resize or attribute change for some seeds, and nil for
-  /// the rest. It uses a separate random stream, so it does not affect the scenario's other draws.
+  /// Returns a random power action, resize or attribute change for some seeds. It uses a separate
+  /// random stream, so that it does not affect the scenario's other draws.
   fileprivate static func operation(on nodes: [NodeSpec], seed: UInt64) -> Self? {
     var draw = SeededGenerator(seed: seed, stream: "operation")
     guard draw.chance(percent: 25) else { return draw.chance(percent: 7) ? .attributes : nil }
@@ -187,9 +170,8 @@ extension Scenario.Act {
 }
 
 extension FaultPlan {
-  /// Generates random faults, each of which either ends by itself or can be repaired from outside
-  /// or by a wipe. `machines` is the number of VMs that the command creates. It scales the range of
-  /// times at which the faults occur.
+  /// Returns random faults, each of which ends by itself or can be repaired from outside or by a
+  /// wipe. `machines` is the number of VMs to create, which scales the times of the faults.
   static func drawn(
     seed: UInt64, for spec: ClusterSpec, making machines: Int
   ) -> FaultPlan {
@@ -204,8 +186,6 @@ extension FaultPlan {
       } + silentHypervisor(of: spec, &draw))
   }
 
-  /// Returns a fault that makes one hypervisor unresponsive, for 10% of the seeds of a cluster with
-  /// several hypervisors.
   private static func silentHypervisor(
     of spec: ClusterSpec, _ draw: inout SeededGenerator
   ) -> [Fault] {
@@ -214,7 +194,7 @@ extension FaultPlan {
     return [.hypervisorSilent(silent.name)]
   }
 
-  /// Returns a random transient fault, which a run may survive by waiting or retrying.
+  /// Returns a random fault that a run may survive by waiting or retrying.
   private static func transientFault(
     _ node: NodeName, of count: Int, _ draw: inout SeededGenerator
   ) -> Fault {
@@ -252,7 +232,7 @@ extension FaultPlan {
 }
 
 extension TaskKind {
-  /// A randomly injected reboot happens while the node runs one of these scripts.
+  /// The tasks during which a random reboot may happen.
   fileprivate static let rebooting: [TaskKind] = [
     .awaitCloudInit, .facts, .configureTime, .prepare, .detectIP, .checksum, .generate, .serve,
     .preflight, .stagePackages, .install, .readQuorum, .readHealth, .upgrade,

@@ -1,8 +1,7 @@
 package import ForgeModel
 
 extension SimulatedCluster {
-  /// Permanently deletes the node's VM and all its volumes. If `keepingDomain` is true, deletes
-  /// only its system disk.
+  /// Deletes the node's VM and all its volumes, or with `keepingDomain` only its system disk.
   package func loseDisks(of node: NodeName, keepingDomain: Bool) {
     change { world in
       guard let disk = world.node(node)?.disk, let domain = world.domains.on(disk: disk),

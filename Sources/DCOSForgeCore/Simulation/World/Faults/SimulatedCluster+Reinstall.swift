@@ -1,8 +1,7 @@
 import ForgeModel
 
-/// This extension simulates a hypervisor that loses the libvirt definitions of dcosforge's objects
-/// but keeps their files. Objects that do not belong to the cluster are kept, because the
-/// simulation checks that they never change.
+/// A hypervisor that loses the libvirt definitions of the cluster's objects but keeps their files.
+/// Other objects are kept, because the simulation checks that they never change.
 extension SimulatedCluster {
   /// Simulates `virsh pool-destroy` and `virsh pool-undefine`. The VMs keep running.
   package func undefinePool(on hypervisor: String) {
@@ -14,8 +13,7 @@ extension SimulatedCluster {
     }
   }
 
-  /// Powers off the hypervisor's VMs, and undefines its domains, snapshots, leases, network and
-  /// pool.
+  /// Powers off the VMs, and undefines the domains, snapshots, leases, network and pool.
   package func reinstallHypervisor(_ name: String) {
     change { world in
       let domains = world.domains.values.filter { $0.record.hypervisor == name }

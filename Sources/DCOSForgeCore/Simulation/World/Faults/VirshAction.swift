@@ -1,17 +1,16 @@
 import ForgeModel
 
-/// These are the changes that an operator can make to a VM with libvirt's own tools.
+/// A change that an operator can make to a VM with libvirt's own tools.
 package enum VirshAction: CaseIterable, Sendable {
   /// An external snapshot, which puts an overlay on each disk.
   case snapshot
   case snapshotAndUndefine
   case save
-  /// `virsh migrate --persistent --copy-storage-all`, after which the VM loses power. If the
-  /// cluster has only one hypervisor, no copy of the VM is left behind.
+  /// `virsh migrate --persistent --copy-storage-all`, after which the VM loses power. With only one
+  /// hypervisor, no copy is left behind.
   case migrate
   case migrateAndUndefine
-  /// The procedure in `docs/hosts.md` that moves the VM to the first other hypervisor that has the
-  /// cluster's pool.
+  /// The procedure in `docs/hosts.md`, with the first other hypervisor that has the pool as target.
   case move
   /// A clone that runs while the VM is off.
   case clone
@@ -101,8 +100,8 @@ extension SimulatedWorld {
     moveMachine(from: old, to: new)
   }
 
-  /// Simulates the remains of a migration without moving the VM: another hypervisor gets outdated
-  /// copies of its disks, and its definition if `isDefined` is true.
+  /// Leaves outdated copies of the VM's disks, and optionally its definition, on another
+  /// hypervisor.
   private mutating func leaveCopy(of vm: DomainRecord, isDefined: Bool) {
     guard let name = vm.diskName, let own = pools.values.first(where: { $0.volumes[name] != nil }),
       let source = pools.filter({
@@ -119,8 +118,7 @@ extension SimulatedWorld {
     if isDefined { migrationLeftovers.append(definition) }
   }
 
-  /// Simulates an operator who cleans up after manual `virsh` changes as dcosforge's errors advise:
-  /// commits the external snapshots, and removes the outdated copies of disks and domains.
+  /// Commits external snapshots and removes outdated copies, as dcosforge's remedies advise.
   mutating func cleanUpAfterVirsh() {
     migrationLeftovers = []
     for (key, pool) in pools {

@@ -2,7 +2,7 @@ import ForgeModel
 import ForgePorts
 import ForgeSupport
 
-/// This simulated serial console echoes its input.
+/// A serial console that echoes its input.
 final class SimulatedConsole: SerialConsole {
   private let cluster: SimulatedCluster
   private let uuid: String
@@ -15,8 +15,7 @@ final class SimulatedConsole: SerialConsole {
     printed = Locked(Array((text + "\n").utf8))
   }
 
-  /// Waits for and returns the console's next output. Returns no bytes once the VM has stopped or
-  /// the console is closed.
+  /// Waits for the next output. Returns no bytes once the VM has stopped or the console is closed.
   func receive() async throws(ForgeError) -> [UInt8] {
     while isOpen.withLock(\.self), cluster.read({ $0.domains[uuid]?.record.state == .running }) {
       let bytes = printed.withLock { printed in

@@ -1,15 +1,14 @@
 package import ForgeModel
 package import ForgePorts
 
-/// This is one run's connection to a hypervisor of the simulated world.
+/// One run's connection to a hypervisor of the simulated world.
 package struct SimulatedHypervisor: Hypervisor {
   let cluster: SimulatedCluster
   let run: Int
-  /// This is the hypervisor's name in the cluster file.
+  /// The name in the cluster file.
   var name = ""
 
-  /// Simulates one libvirt call: waits for a random latency, and then performs `work` atomically
-  /// unless a fault makes the call fail.
+  /// Waits for a random latency, and performs `work` atomically unless a fault fails the call.
   func call<Value: Sendable>(
     _ verb: String, _ object: String = "", evenWhenCancelled: Bool = false,
     _ work: @Sendable (inout SimulatedWorld) throws(ForgeError) -> Value
@@ -49,8 +48,8 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Waits until the current `hypervisorStalls` fault ends. The wait ignores cancellation, because
-  /// a call that libvirt has queued cannot be withdrawn and still takes effect.
+  /// Waits until a `hypervisorStalls` fault ends. The wait ignores cancellation, because a call
+  /// that libvirt has queued cannot be withdrawn and still takes effect.
   private func waitOutStall() async {
     let end = cluster.read { world -> Moment? in
       for case .hypervisorStalls(name, let time, let length) in world.faults {
@@ -64,8 +63,6 @@ package struct SimulatedHypervisor: Hypervisor {
     if let end { await cluster.virtualClock.sleepEvenWhenCancelled(until: end) }
   }
 
-  /// Returns the host's facts, with the memory of its running domains subtracted from the free
-  /// memory.
   package func host() async throws(ForgeError) -> HostFacts {
     try await call("host") { world throws(ForgeError) in world.hostFacts(of: name) }
   }
@@ -146,7 +143,6 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Uploads a volume, which takes virtual time in proportion to its size.
   package func uploadVolume(
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
     progress: @escaping @Sendable (Int64) -> Void
@@ -272,7 +268,6 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Requests a graceful shutdown, which the guest completes after a random delay.
   package func shutDownDomain(uuid: String, at time: Int64) async throws(ForgeError) {
     try await call("shut-down-domain", uuid) { world throws(ForgeError) in
       try world.shutDownDomain(uuid: uuid, at: time)
@@ -307,7 +302,6 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Returns the address of the running VM, or no address if the VM is off.
   package func addresses(uuid: String) async throws(ForgeError) -> [IPv4Address] {
     try await call("addresses", uuid) { world throws(ForgeError) in
       guard let disk = world.domains[uuid]?.disk, let node = world.machines[disk], node.isUp
@@ -316,15 +310,14 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Returns the XML that real libvirt would have received. The XML of a foreign domain has only
-  /// its name and UUID.
+  /// Returns the XML that libvirt would have received, or only the name and UUID of a foreign
+  /// domain.
   package func domainXML(uuid: String) async throws(ForgeError) -> String {
     try await call("domain-xml", uuid) { world throws(ForgeError) in
       try world.domainXML(uuid: uuid)
     }
   }
 
-  /// Opens a console that prints the VM's boot output, and then echoes its input.
   package func openConsole(uuid: String) async throws(ForgeError) -> any SerialConsole {
     let text = await consoleTail(uuid: uuid, lines: .max)
     try await call("open-console", uuid) { world throws(ForgeError) in
@@ -339,7 +332,6 @@ package struct SimulatedHypervisor: Hypervisor {
     return SimulatedConsole(cluster: cluster, uuid: uuid, printing: text)
   }
 
-  /// Returns the last lines of the VM's simulated boot output.
   package func consoleTail(uuid: String, lines: Int) async -> String {
     guard (try? await LeaseFence.pass()) != nil else { return "" }
     await waitOutStall()

@@ -3,8 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import FoundationXML
 
-/// This extension implements libvirt's operations, each as one atomic change of the simulated
-/// world.
+/// The operations of libvirt, each as one atomic change of the simulated world.
 extension SimulatedWorld {
   static func fault(
     _ summary: String, on object: String, disposition: ForgeError.Disposition = .final
@@ -57,14 +56,12 @@ extension SimulatedWorld {
 
   // MARK: storage
 
-  /// Returns a key that distinguishes an object from objects with the same name on other
-  /// hypervisors.
+  /// Returns a key that distinguishes an object from its namesakes on other hypervisors.
   static func key(_ object: String, on hypervisor: String) -> String {
     hypervisor.isEmpty ? object : "\(hypervisor):\(object)"
   }
 
-  /// Returns the key of a volume. For a system disk, the same key identifies the node in
-  /// `machines`.
+  /// Returns the key of a volume, which for a system disk is also the node's key in `machines`.
   static func volume(_ name: String, in pool: String, on hypervisor: String) -> String {
     key("\(pool)/\(name)", on: hypervisor)
   }
@@ -155,8 +152,7 @@ extension SimulatedWorld {
     change(.hypervisor(verb: "remove-pool", object: Self.key(pool.definition.name, on: hypervisor)))
   }
 
-  /// Returns the named storage pool's key in the simulation's dictionary of pools, or throws if the
-  /// pool does not exist or is not active.
+  /// Returns the pool's key in `pools`, or throws if the pool is missing or inactive.
   func activePool(_ name: String, on hypervisor: String) throws(ForgeError) -> String {
     guard let pool = pools(on: hypervisor).first(where: { $0.definition.name == name }) else {
       throw Self.fault("no storage pool of that name", on: name)
@@ -165,8 +161,7 @@ extension SimulatedWorld {
     return Self.key(pool.definition.uuid, on: hypervisor)
   }
 
-  /// Throws if the volume cannot be created, because it already exists or its pool or backing
-  /// volume is unsuitable.
+  /// Throws if the volume cannot be created.
   func checkVolume(
     _ volume: VolumeDefinition, in pool: String, on hypervisor: String
   ) throws(ForgeError) {
@@ -329,8 +324,7 @@ extension SimulatedWorld {
     boot(disk)
   }
 
-  /// Sets up the simulated node for a domain that is about to boot, from its disks, seed image and
-  /// network. Throws if any of them is missing.
+  /// Sets up the node for a domain that is about to boot, from its disks, seed image and network.
   private mutating func prepareMachine(of domain: Domain) throws(ForgeError) {
     guard let definition = domain.definition, let disk = domain.disk else { return }
     let hypervisor = domain.record.hypervisor
@@ -355,7 +349,7 @@ extension SimulatedWorld {
       ?? SimulatedNode(
         name: definition.metadata.node, disk: disk,
         setUpBy: seed, group: machines.count + 1, seed: self.seed)
-    // A new disk inherits the content of the prepared disk image that is its backing file.
+    // A new disk inherits the content of its prepared layer.
     if node.boots == 0, let backing = volumes[definition.diskVolume]?.definition.backing,
       let layer = machines[Self.volume(backing, in: definition.pool, on: hypervisor)]
     {
@@ -420,8 +414,7 @@ extension SimulatedWorld {
         data: definition.dataVolumes.map { "\(directory)/\($0.volume.name)" }))
   }
 
-  /// Returns true if the VM on `disk` cannot use the network, because it is paused, saved or
-  /// disconnected.
+  /// Returns whether the VM on `disk` cannot use the network.
   func isCutOff(_ disk: String) -> Bool {
     domains.on(disk: disk).map {
       [.paused, .saved].contains($0.record.state) || $0.record.isDisconnected
@@ -462,7 +455,7 @@ extension SimulatedWorld {
     }.sorted { $0.name < $1.name }
   }
 
-  /// Returns the paths of a domain's disks, not including their backing files.
+  /// Returns the paths of a domain's disks, without their backing files.
   func diskPaths(of domain: Domain) -> [String] {
     domain.record.disks.map(\.path) + domain.record.extraDevices
   }

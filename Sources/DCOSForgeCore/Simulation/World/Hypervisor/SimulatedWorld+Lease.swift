@@ -3,17 +3,16 @@ import ForgePorts
 import ForgeSupport
 
 extension SimulatedWorld {
-  /// This is a lease on a simulated hypervisor, whose holder may renew it automatically.
+  /// A lease on a simulated hypervisor, whose holder may renew it automatically.
   struct HeldLease: Sendable {
     var lease: Lease
     var hypervisor = ""
-    /// The lease was created at this moment.
     var since: Moment
-    /// A simulated other run renews the lease at this interval. If this is nil, the lease is not
-    /// renewed automatically, as when its holder has died.
+    /// The interval at which another run renews the lease, or nil if none does, as when it has
+    /// died.
     var interval: Duration?
 
-    /// Returns the lease (the cluster's lock) as it is at `moment`, after any automatic renewals.
+    /// Returns the lease as it is at `moment`, after any automatic renewals.
     func read(at moment: Moment) -> Lease {
       guard let interval else { return lease }
       let passed = moment.since(since)
@@ -62,8 +61,7 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Replaces the cluster's lease with that of another run. If `interval` is given, that run is
-  /// alive and keeps renewing the lease.
+  /// Replaces the cluster's lease with that of another run, which is alive if `interval` is given.
   package func plantLease(_ lease: Lease, renewing interval: Duration? = nil) {
     change { world in
       world.leases = world.leases.filter { $0.value.lease.cluster != lease.cluster }
@@ -86,8 +84,7 @@ extension SimulatedHypervisor {
     }
   }
 
-  /// Renews a lease without recording an event, because the frequent renewals would flood the
-  /// trace.
+  /// Renews a lease without an event, because the frequent renewals would flood the trace.
   package func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool {
     try await call("renew-lease", lease.domainName) { world throws(ForgeError) in
       guard world.renewLease(lease) else { return false }
@@ -96,7 +93,6 @@ extension SimulatedHypervisor {
     }
   }
 
-  /// Removes a lease even if the task is canceled.
   package func removeLease(uuid: String) async throws(ForgeError) {
     try await call("remove-lease", uuid, evenWhenCancelled: true) { world throws(ForgeError) in
       world.removeLease(uuid: uuid)

@@ -2,12 +2,12 @@ import ForgeModel
 import ForgePorts
 import ForgeSupport
 
-/// This extension simulates libvirt's internal snapshots, which are stored inside a domain's disks.
+/// The internal snapshots of libvirt, which are stored inside a domain's disks.
 extension SimulatedWorld {
   struct Snapshot: Sendable {
     var record: SnapshotRecord
     var domain: Domain
-    /// This is the guest's state at the time of the snapshot, or nil if the VM had never booted.
+    /// The guest's state at the time of the snapshot, or nil if the VM had never booted.
     var machine: SimulatedNode?
   }
 

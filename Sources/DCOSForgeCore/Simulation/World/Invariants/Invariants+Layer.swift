@@ -1,10 +1,9 @@
 import ForgeModel
 
-/// This extension checks the invariants for prepared layers (disk images with the prerequisites
-/// installed) and other backing volumes.
+/// The invariants for prepared layers and other backing volumes.
 extension InvariantState {
-  /// Returns a violation if a disk is created on a prepared disk image that is unfinished or still
-  /// attached to the VM that built it, or if a backing volume in use is deleted or booted.
+  /// Returns a violation if a disk is created on a layer that is unfinished or still attached to
+  /// its builder, or if a backing volume in use is deleted or booted.
   mutating func layer(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     switch verb {
     case "create-volume":
@@ -33,12 +32,10 @@ extension InvariantState {
     return volumes(world)[String(object.dropFirst(poolName.count + 1))]?.definition
   }
 
-  /// Returns the key of a volume in the cluster's pool on the current hypervisor.
   private func disk(_ volume: String) -> String {
     SimulatedWorld.volume(volume, in: poolName, on: hypervisor)
   }
 
-  /// Returns the sorted names of the disks that use this volume as their backing file.
   private func disks(over object: String, _ world: SimulatedWorld) -> [String] {
     let name = String(object.dropFirst(poolName.count + 1))
     return volumes(world).values.filter { $0.definition.backing == name }.map(\.definition.name)

@@ -1,11 +1,10 @@
 import ForgeModel
 import ForgePlanning
 
-/// This extension checks that a run loses nothing that the operator was not shown and did not agree
-/// to. The actual losses are derived from the simulated world, never from a plan.
+/// The invariants that a run loses nothing that the operator did not see and agree to. The actual
+/// losses are derived from the simulated world, never from a plan.
 extension InvariantState {
-  /// Records the disks and hand-attached devices of a VM that has been in use, so that their loss
-  /// can be detected later.
+  /// Records the disks and hand-attached devices of a used VM, so that their loss can be detected.
   mutating func recordDisksAndDevices(of domain: SimulatedWorld.Domain, in world: SimulatedWorld) {
     guard domain.record.metadata?.hasCompletedFirstBoot == true, let definition = domain.definition,
       domain.record.metadata?.isLayerBuilder == false
@@ -21,8 +20,7 @@ extension InvariantState {
     }
   }
 
-  /// Stops tracking the outdated disk copies that a migration left behind, because deleting them
-  /// loses no data.
+  /// Stops tracking the outdated copies that a migration left, because deleting them loses no data.
   mutating func forgetOutdatedVolumes(in world: SimulatedWorld) {
     for pool in world.pools.values {
       for (name, volume) in pool.volumes where volume.isOutdated {
@@ -32,8 +30,7 @@ extension InvariantState {
     }
   }
 
-  /// Returns a violation if a new, empty disk replaces a lost one, although the operator did not
-  /// agree to that loss.
+  /// Returns a violation if an empty disk replaces a lost one without the operator's agreement.
   mutating func replacement(of volume: String) -> String? {
     guard lostVolumes.remove(volume) != nil else { return nil }
     bootedDisks.remove(volume)

@@ -1,11 +1,9 @@
 package import ForgeModel
 import ForgePlanning
 
-/// This extension checks that a dcosforge run changes only the objects that it owns and needs to
-/// change, and only while it holds the cluster's lease (its lock).
+/// The invariants that a run changes only what it owns and must change, and only with the lease.
 extension InvariantState {
-  /// Returns a violation if a hypervisor operation changes an object that lacks the cluster's UUID
-  /// or ownership metadata.
+  /// Returns a violation if the changed object lacks the cluster's UUID or ownership metadata.
   func ownership(of object: String, _ verb: String, _ world: SimulatedWorld) -> String? {
     let isOurs: Bool
     switch verb {
@@ -33,8 +31,6 @@ extension InvariantState {
     return isOurs ? nil : "mark: \(verb) of \(object), which is not managed by this cluster"
   }
 
-  /// Returns a violation if a run makes a change without holding the cluster's lease, which is its
-  /// lock against concurrent runs.
   func checkLeaseHeld(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     guard !leases.isEmpty else { return nil }
     let silent = spec.hypervisors.count {
@@ -45,8 +41,8 @@ extension InvariantState {
     return "lock: \(event.kind.line), and the run does not hold the cluster's lease"
   }
 
-  /// Returns a violation if the cluster's lease (its lock on a hypervisor) remains after a run has
-  /// finished. A killed run's lease may remain while a hypervisor is unreachable.
+  /// Returns a violation if a lease remains after a run has finished. A killed run's lease may
+  /// remain while a hypervisor is unreachable.
   mutating func checkLeaseReleased(in world: SimulatedWorld) -> String? {
     checks += 1
     let isPartial = spec.hypervisors.contains { world.faults.contains(.hypervisorSilent($0.name)) }
@@ -60,8 +56,7 @@ extension InvariantState {
     Set(world.leases.values.lazy.map(\.lease).filter { $0.cluster == spec.name }.map(\.uuid))
   }
 
-  /// Returns a violation if a new master VM gives one hypervisor a majority of the masters,
-  /// although at least three hypervisors accept new VMs.
+  /// Returns a violation if a new master gives one of three or more open hypervisors a majority.
   func checkMasterSpread(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     guard verb == "define-domain", spec.hypervisors.count(where: { !$0.isClosed }) > 2,
       let made = world.domains.named(object)?.record, made.metadata?.role == .master
@@ -74,8 +69,7 @@ extension InvariantState {
       ? "spread: \(there) of \(masters) masters are on \(made.hypervisor)" : nil
   }
 
-  /// Returns a violation unless the modified node is a VM of the cluster, or an existing machine
-  /// that the cluster has adopted.
+  /// Returns a violation unless the node is a VM of the cluster or an adopted machine.
   func ownership(of node: NodeName, _ world: SimulatedWorld) -> String? {
     if spec.node(node)?.existing != nil {
       return world.node(node)?.claim == spec.claim(of: node)
@@ -87,8 +81,7 @@ extension InvariantState {
     return nil
   }
 
-  /// These are the only nodes that the current run may change. If this is nil, the run may change
-  /// every node, and the objects that the nodes share.
+  /// The nodes that the run may change, or nil for all nodes and the objects that they share.
   private var changing: Set<NodeName>? {
     switch act {
     case .up(let nodes): nodes
@@ -99,27 +92,23 @@ extension InvariantState {
     }
   }
 
-  /// Returns a violation if a run that is limited to some nodes changes a shared object or an
-  /// object of another node.
+  /// Returns a violation if a run limited to some nodes changes an object that is not theirs.
   func checkChangeAllowed(_ object: String) -> String? {
     guard let changing else { return nil }
     let name = object.split(separator: "/").last.map(String.init) ?? object
-    // A run that may change a node may also build a disk image with preinstalled software for that
-    // node's VM.
+    // A run that may change a node may also build a prepared layer for that node's VM.
     if !changing.isEmpty, PreparedLayer.owns(name) { return nil }
     if !changing.isEmpty, name == identity.probeVolume { return nil }
     let isAllowed = node(of: object).map(changing.contains) ?? false
     return isAllowed ? nil : "idle: \(object) is changed unnecessarily"
   }
 
-  /// Returns a violation if a run that is limited to some nodes changes another node.
   func checkChangeAllowed(_ node: NodeName) -> String? {
     guard let changing, !changing.contains(node) else { return nil }
     return "idle: \(node) is changed unnecessarily"
   }
 
-  /// Returns a violation if any domain, pool or network of the cluster remains, or if a libvirt
-  /// object that does not belong to the cluster has changed.
+  /// Returns a violation if an object of the cluster remains, or a foreign one has changed.
   mutating func leftovers(_ world: SimulatedWorld) -> String? {
     checks += 1
     let domains = world.domains.values.filter {
@@ -136,8 +125,7 @@ extension InvariantState {
   }
 }
 
-/// This records the libvirt objects that do not belong to the cluster, to verify that dcosforge
-/// never changes them.
+/// The libvirt objects that do not belong to the cluster, which dcosforge must never change.
 package struct ForeignObjects: Sendable {
   private var domains: [SimulatedWorld.Domain] = []
   private var networks: [SimulatedWorld.Network] = []
@@ -145,16 +133,13 @@ package struct ForeignObjects: Sendable {
 
   init() {}
 
-  /// Records every domain, network and pool that now exists in the simulation as not belonging to
-  /// the cluster.
+  /// Records every existing domain, network and pool as foreign.
   init(_ world: SimulatedWorld) {
     domains = world.domains.values.sorted { $0.record.uuid < $1.record.uuid }
     networks = world.networks.values.sorted { $0.definition.uuid < $1.definition.uuid }
     pools = world.pools.values.sorted { $0.definition.uuid < $1.definition.uuid }
   }
 
-  /// Describes the first changed libvirt object that does not belong to the cluster, or returns nil
-  /// if none has changed.
   func violation(in world: SimulatedWorld) -> String? {
     for domain in domains where world.domains[domain.record.uuid]?.record != domain.record {
       return "foreign: domain \(domain.record.name) was changed"
@@ -176,8 +161,7 @@ package struct ForeignObjects: Sendable {
     return nil
   }
 
-  /// Creates foreign domains, a network and a pool on the cluster's first hypervisor. Some of their
-  /// names resemble the cluster's own.
+  /// Creates foreign objects on the first hypervisor, some with names like the cluster's own.
   package static func plant(beside spec: ClusterSpec, on cluster: SimulatedCluster) {
     let hypervisor = spec.hypervisors.first?.name ?? ""
     func plant(_ record: DomainRecord) {

@@ -3,15 +3,12 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// This extension checks the invariants about the order of operations, and about operations that
-/// may happen only once.
+/// The invariants about the order of operations, and about those that may happen only once.
 extension InvariantState {
-  /// When dcosforge declares the quorum verified, all ensemble members must have been serving no
-  /// longer ago than this. The value is one polling interval.
+  /// The longest time from all members serving to the quorum's verification: one polling interval.
   static let maximumQuorumAge = Duration.seconds(5)
 
-  /// Returns a violation if an agent's installation starts before this run has verified the quorum
-  /// of the current masters.
+  /// Returns a violation if an agent is installed before this run has verified the current quorum.
   func gate(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
     guard case .install(let installation) = task, installation.role.isAgent else { return nil }
     guard let proof, proof.run == world.run else {
@@ -27,8 +24,7 @@ extension InvariantState {
     return "gate: DC/OS is installed on \(node) although \(master.name) is marked as unverified"
   }
 
-  /// Returns a violation if a node is told to expect an installer checksum other than that of the
-  /// bootstrap node's current installer.
+  /// Returns a violation if a node is told to expect another installer than the bootstrap node's.
   func checkInstallerChecksum(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld)
     -> String?
   {
@@ -43,8 +39,7 @@ extension InvariantState {
     return "unchecked: \(node) would run an installer that differs from the bootstrap node's"
   }
 
-  /// Records that the current dcosforge run has declared the masters' ZooKeeper quorum verified.
-  /// Returns an invariant violation if the run listed no supporting observations in `evidence`, or
+  /// Records that the run has verified the quorum. Returns a violation if it listed no evidence, or
   /// if a master was not serving.
   mutating func open(_ evidence: [String], _ world: SimulatedWorld) -> String? {
     let disks = masterDisks(world)
@@ -65,8 +60,8 @@ extension InvariantState {
     spec.nodes(.master).map { world.node($0.name)?.disk }
   }
 
-  /// Returns a violation if a node's VM is defined twice without a wipe in between, or if a disk
-  /// that has booted is created again. `destroy` resets this check.
+  /// Returns a violation if a VM is defined twice without a wipe in between, or if a disk that has
+  /// booted is created again. `destroy` resets this check.
   mutating func checkCreatedOnce(_ verb: String, _ object: String, _ world: SimulatedWorld)
     -> String?
   {
@@ -124,15 +119,15 @@ extension InvariantState {
     installing.remove(disk)
   }
 
-  /// Returns a violation if DC/OS's installer starts again on a disk, unless its earlier run failed
-  /// or was undone.
+  /// Returns a violation if the installer starts again, unless its earlier run failed or was
+  /// undone.
   func checkInstalledOnce(_ node: NodeName, _ world: SimulatedWorld) -> String? {
     guard let disk = world.node(node)?.disk, installing.contains(disk) else { return nil }
     return "once: DC/OS's installer starts on \(node) a second time"
   }
 
-  /// Returns a violation if a hypervisor operation breaks a verified quorum while some masters are
-  /// meant to stay, or removes storage that a VM still uses.
+  /// Returns a violation if an operation breaks a verified quorum while some masters are meant to
+  /// stay, or removes storage that a VM still uses.
   func quorum(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     let name = object.split(separator: "/").last.map(String.init) ?? object
     switch verb {
@@ -197,7 +192,7 @@ extension InvariantState {
     return "disks: \(task.kind.rawValue) on \(name) before its data disks are mounted"
   }
 
-  /// Returns a violation if a VM stopped because its system disk was deleted while it was running.
+  /// Returns a violation if a VM stopped because its system disk was deleted.
   mutating func checkSystemDiskExists(under node: NodeName, _ world: SimulatedWorld) -> String? {
     guard let disk = world.node(node).map({ splittingOffHypervisor($0.disk) }),
       disk.hasPrefix(poolName + "/"),
@@ -207,7 +202,7 @@ extension InvariantState {
   }
 
   /// Returns a violation if removing this master breaks a verified quorum. Every master whose
-  /// ZooKeeper is running counts toward the quorum, even during a leader election.
+  /// ZooKeeper runs counts toward the quorum, even during an election.
   private func loss(of node: NodeSpec, _ world: SimulatedWorld) -> String? {
     let running = world.ensemble.members.filter { member in
       world.nodes.contains { $0.address == member && $0.isUp && $0.runsZooKeeper }
@@ -224,9 +219,9 @@ extension InvariantState {
     return "quorum: \(node.name) is removed from an ensemble of \(running.count) running masters"
   }
 
-  /// Returns a violation if deleting a disk destroys the last replica of ZooKeeper's data or
-  /// Mesos's log, unless all masters are being removed. etcd and CockroachDB are not checked
-  /// separately, because the simulation represents their data by ZooKeeper's.
+  /// Returns a violation if a deletion destroys the last replica of ZooKeeper's data or Mesos's
+  /// log, unless all masters are being removed. ZooKeeper's data stands for etcd's and
+  /// CockroachDB's.
   func checkLastReplica(_ object: String, _ world: SimulatedWorld) -> String? {
     guard verifiedMasterDisks.contains(SimulatedWorld.key(object, on: hypervisor)),
       !removesAllMasters, let owner = node(of: object)

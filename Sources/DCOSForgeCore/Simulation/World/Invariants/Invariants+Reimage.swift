@@ -2,8 +2,8 @@ import ForgeModel
 import ForgePlanning
 
 extension InvariantState {
-  /// Returns a violation if an agent whose system disk is being replaced loses a data disk or its
-  /// Mesos checkpoint, or is marked gone in Mesos.
+  /// Returns a violation if a reimaged agent loses a data disk or its checkpoint, or is marked
+  /// gone.
   mutating func reimage(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     switch event.kind {
     case .powerOff(let name) where reimaging.contains(name):

@@ -5,11 +5,9 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// This extension checks a run's own events: that it reports the truth, keeps its time and
-/// concurrency limits, and leaks no secrets.
+/// The invariants that a run reports the truth, keeps its limits, and leaks no secrets.
 extension InvariantState {
-  /// Returns a description of the invariant that this event of the run violates, or nil if there is
-  /// none.
+  /// Returns the invariant that this event of the run violates, if any.
   mutating func evaluate(_ event: Event, _ world: SimulatedWorld) -> String? {
     checks += 1
     if let violation = checkTaskLossReported(event.kind, world) { return violation }
@@ -46,7 +44,6 @@ extension InvariantState {
     }
   }
 
-  /// Returns a violation if more steps are running than the cluster file's `parallel` limits allow.
   private func checkConcurrencyLimits(_ world: SimulatedWorld) -> String? {
     let parallel = spec.parallel(
       on: Dictionary(uniqueKeysWithValues: spec.hypervisors.map { ($0.name, world.host) }))
@@ -68,8 +65,7 @@ extension InvariantState {
   }
 
   /// Returns a violation if a run reports success although the cluster is not healthy. The check is
-  /// skipped within a minute of a boot, power-off or injected fault, which the run may not have
-  /// seen.
+  /// skipped within a minute of a boot, power-off or fault, which the run may not have seen.
   private func checkReportedSuccess(of status: ExitStatus, _ world: SimulatedWorld) -> String? {
     guard command == "up" || reportedHealthy, !act.isPartial, status == .success,
       world.now.since(lastDisturbance) > .seconds(60)
@@ -101,12 +97,11 @@ extension InvariantState {
 
   // MARK: secrets
 
-  /// Returns a violation if any of an event's texts contains a private key.
+  /// Returns a violation if any of the texts contains a private key.
   func secrets(_ texts: [String]) -> String? {
     texts.contains { containsSecret($0.utf8) } ? "secret: a private key appears in an event" : nil
   }
 
-  /// Returns a violation if the arguments of a node task contain a private key.
   func secrets(in task: NodeTask) -> String? { secrets(task.arguments) }
 
   /// Returns a violation if a volume other than a seed image contains a private key.
@@ -118,7 +113,6 @@ extension InvariantState {
     return containsSecret(content) ? "secret: a private key is stored in volume \(volume)" : nil
   }
 
-  /// Returns a violation if a file that was uploaded to a node contains a private key.
   func secrets(in path: String, on node: NodeName, _ world: SimulatedWorld) -> String? {
     guard case .bytes(let bytes)? = world.node(node)?.files[path], containsSecret(bytes) else {
       return nil
@@ -139,7 +133,7 @@ extension InvariantState {
 }
 
 extension ForgeError {
-  /// These are the texts of the error that are shown to the operator.
+  /// The texts that are shown to the operator.
   fileprivate var texts: [String] {
     [summary, subject, observed, advice] + findings.flatMap { [$0.check, $0.detail, $0.fix] }
   }
@@ -153,7 +147,7 @@ extension StepOutcome {
     }
   }
 
-  /// These are the texts that the operator is shown for this step outcome.
+  /// The texts that are shown to the operator.
   fileprivate var texts: [String] {
     switch self {
     case .changed(let text), .unchanged(let text), .skipped(_, let text): [text]

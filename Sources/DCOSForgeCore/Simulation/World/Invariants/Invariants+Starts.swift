@@ -1,7 +1,7 @@
 import ForgeModel
 
-/// This extension checks that no VM starts as a duplicate of a running VM or from an outdated disk,
-/// and that no VM is redefined while it has a saved state that would restore its old size.
+/// The invariants that no VM starts beside its duplicate or from an outdated disk, and that none is
+/// redefined while a saved state would restore its old size.
 extension InvariantState {
   func start(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     guard let vm = world.domains.named(object)?.record else { return nil }

@@ -5,9 +5,9 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// This extension checks that an upgrade of DC/OS follows the right order and causes no outage.
+/// The invariants that an upgrade of DC/OS follows the right order and causes no outage.
 extension InvariantState {
-  /// A run's view of the nodes may be this old, so it may have missed a more recent failure.
+  /// The greatest age of a run's view of the nodes. It may have missed a more recent failure.
   private static let maximumObservationAge = Duration.seconds(60)
 
   /// Returns a violation unless the masters are upgraded one at a time, and before any agent.
@@ -23,8 +23,7 @@ extension InvariantState {
     return late.map { "upgrade: \(name) is upgraded before \($0.name)" }
   }
 
-  /// Returns a violation if a node is rolled back to a DC/OS version older than one that a master
-  /// has run as the Mesos leader.
+  /// Returns a violation if a node gets an older version than any Mesos leader has run.
   private func checkRollback(of name: NodeName, _ world: SimulatedWorld) -> String? {
     guard let inputs = world.node(name)?.upgrade?.wanted.inputs,
       let wanted = DCOSVersion(SimulatedWorld.release(in: inputs)),
@@ -33,8 +32,7 @@ extension InvariantState {
     return "upgrade: \(name) gets DC/OS \(wanted) although a master has led with \(led)"
   }
 
-  /// Returns a violation if a master is stopped for its upgrade while another master is down,
-  /// unless that master failed within the last minute.
+  /// Returns a violation if a master is stopped while another is down, unless that one just failed.
   private func checkOtherMastersServing(of name: NodeName, _ world: SimulatedWorld) -> String? {
     guard world.now.since(lastDisturbance) > Self.maximumObservationAge else { return nil }
     let down = spec.nodes(.master).first { master in
@@ -45,9 +43,8 @@ extension InvariantState {
     return down.map { "upgrade: \(name) is stopped while \($0.name) is not serving" }
   }
 
-  /// Returns a violation if DC/OS's install files are generated as for a new cluster while nodes
-  /// still run an earlier configuration. Generating them that way deletes the old files that the
-  /// bootstrap node serves.
+  /// Returns a violation if the install files are generated as for a new cluster while nodes still
+  /// run an earlier configuration. That deletes the old files that the bootstrap node serves.
   func checkOldFilesStayServed(_ task: NodeTask, _ world: SimulatedWorld) -> String? {
     guard case .generate(let wanted) = task, wanted.releases.isEmpty else { return nil }
     // The check is skipped after a recent boot, power-off or injected fault, because the run may
@@ -60,8 +57,7 @@ extension InvariantState {
     return old.map { "upgrade: the files that \($0.name) runs are no longer served" }
   }
 
-  /// Returns a violation if an agent's upgrade step succeeds although no run has reported the tasks
-  /// that the agent lost.
+  /// Returns a violation if an agent's upgrade succeeds although no run reported its lost tasks.
   mutating func checkTaskLossReported(_ event: Event.Kind, _ world: SimulatedWorld) -> String? {
     switch event {
     case .stepProgress(let id, _, .tasksLost?):
@@ -74,8 +70,7 @@ extension InvariantState {
     return nil
   }
 
-  /// Returns a violation if, at the end of a successful run, an agent is still drained or the nodes
-  /// have different configurations.
+  /// Returns a violation if an agent is still drained or the nodes' configurations differ.
   func checkNodesUniform(_ world: SimulatedWorld) -> String? {
     let retired = omitted.flatMap(spec.node)?.address
     if let agent = world.ensemble.drained.filter({ $0 != retired }).min() {

@@ -5,28 +5,24 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// This class checks the invariants that every run in a simulated world must keep, whatever faults
-/// occur. It observes the world and the events of each run, and the first violation ends the
-/// simulation. `docs/testing.md` lists each invariant and the event at which it is checked.
+/// The invariants that every simulated run must keep, whatever faults occur. The first violation
+/// ends the simulation. `docs/testing.md` lists each one and the event at which it is checked.
 package final class Invariants: Sendable {
-  /// An act is the purpose of a run, which determines what the run may change.
+  /// The purpose of a run, which determines what it may change.
   package enum Act: Hashable, Sendable {
-    /// The run brings the cluster up. If `changing` is not nil, it may change only those nodes.
+    /// An `up`, which may change only the nodes in `changing` unless that is nil.
     case up(changing: Set<NodeName>?)
-    /// The run is an `up` of some nodes, or one that ends before its health check.
+    /// An `up` of some nodes, or one that ends before its health check.
     case partialUp
-    /// The run wipes and recreates these nodes.
     case wipe(Set<NodeName>)
-    /// The run returns these nodes to their earlier disks.
+    /// A return of these nodes to their earlier disks.
     case undo(Set<NodeName>)
-    /// The run gives these agents new system disks, and keeps their data disks.
+    /// A replacement of these agents' system disks that keeps their data disks.
     case reimage(Set<NodeName>)
-    /// The run stops, starts or restarts these nodes.
     case power(PowerAction, Set<NodeName>)
     case destroy
 
-    /// This is true if the run's final health check may ignore the nodes that the operator did not
-    /// name on the command line.
+    /// Whether the final health check may ignore the nodes that the command line did not name.
     var isPartial: Bool {
       switch self {
       case .power, .reimage, .undo, .partialUp: true
@@ -37,40 +33,36 @@ package final class Invariants: Sendable {
 
   private let state: Locked<InvariantState>
 
-  /// Creates the invariants for a cluster. `secret` is a marker that appears in each of the
-  /// cluster's private keys and nowhere else.
+  /// Creates the invariants. `secret` appears in each of the cluster's private keys and nowhere
+  /// else.
   package init(_ spec: ClusterSpec, secret: String) {
     state = Locked(InvariantState(spec, secret: secret))
   }
 
-  /// Creates the invariants from the state that an earlier simulation of the cluster has recorded.
   package init(knowing state: InvariantState) {
     var state = state
     state.checks = 0
     self.state = Locked(state)
   }
 
-  /// This is everything that the invariants have recorded about the simulation so far, from which
-  /// another simulation can continue.
+  /// Everything recorded so far, from which another simulation can continue.
   package var knowledge: InvariantState { state.withLock(\.self) }
 
-  /// Records that the libvirt objects which already exist do not belong to the cluster and must not
-  /// change. Then starts checking the simulated world's events against the invariants.
+  /// Records the existing libvirt objects as foreign, and starts checking the world's events.
   package func watch(_ cluster: SimulatedCluster) {
     let world = cluster.state
     state.withLock { $0.foreign = ForeignObjects(world) }
     evaluate(cluster)
   }
 
-  /// Starts checking every later event of the simulated world against the invariants.
+  /// Starts checking every later event of the world.
   package func evaluate(_ cluster: SimulatedCluster) {
     cluster.observe { [state] event, world in
       state.withLock { $0.evaluate(event, world) }
     }
   }
 
-  /// Declares the purpose of the next run, and the UUIDs of the leases that it must hold. `leases`
-  /// is empty for a run that needs none.
+  /// Declares the purpose of the next run, and the UUIDs of any leases that it must hold.
   package func begin(_ act: Act, leases: Set<String> = []) {
     state.withLock { state in
       state.begin(act)
@@ -78,13 +70,12 @@ package final class Invariants: Sendable {
     }
   }
 
-  /// Records the losses that the operator was shown and has agreed to in the current run.
+  /// Records the losses that the operator was shown and agreed to in the current run.
   package func agree(to losses: [Loss]) {
     state.withLock { $0.agreed.formUnion(losses.map(\.key)) }
   }
 
-  /// Records a simulated operator or host mistake that has just been applied to the world. Pass nil
-  /// once the mistake is corrected.
+  /// Records an accident that has just been applied, or nil once it is corrected.
   package func note(_ accident: Accident?, isForced: Bool = false, on cluster: SimulatedCluster) {
     cluster.read { world in
       state.withLock { state in
@@ -111,27 +102,23 @@ package final class Invariants: Sendable {
     cluster.read { world in state.withLock { $0.checkLeaseReleased(in: world) } }
   }
 
-  /// Returns a violation if a libvirt object that does not belong to the cluster has changed. Call
-  /// it between two runs.
+  /// Returns a violation if a foreign libvirt object has changed. Call it between two runs.
   package func inspect(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.inspect(world) } }
   }
 
-  /// Returns a violation if any libvirt object of the cluster remains on the hypervisors, or if an
-  /// object that does not belong to the cluster has changed.
+  /// Returns a violation if an object of the cluster remains, or a foreign one has changed.
   package func leftovers(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.leftovers(world) } }
   }
 
-  /// This is true if an injected power cut happened after the last health check started, so that
-  /// the check may have missed the outage.
+  /// Whether a power cut came after the start of the last health check, which may have missed it.
   package var hasLatePowerCut: Bool { state.withLock { $0.hasLatePowerCut } }
 
   package var checks: Int { state.withLock { $0.checks } }
 }
 
-/// Records what has happened in a simulation so far, which the invariants need to judge later
-/// events.
+/// The history of a simulation, which the invariants need to judge later events.
 package struct InvariantState: Sendable {
   let spec: ClusterSpec
   let identity: ClusterIdentity
@@ -142,11 +129,10 @@ package struct InvariantState: Sendable {
   let nodesByDomain: [String: NodeSpec]
 
   private(set) var act = Invariants.Act.up(changing: nil)
-  /// A wipe has begun to recreate these nodes. They stay in the set until the cluster is healthy,
-  /// because the next `up` resumes an unfinished wipe.
+  /// The nodes that a wipe has begun to recreate. They stay until the cluster is healthy, because
+  /// the next `up` resumes an unfinished wipe.
   private(set) var wipingNodes: Set<NodeName> = []
-  /// `wipe --keep-data-disks` has begun to replace the system disks of these agents. They stay in
-  /// the set until they have rejoined.
+  /// The agents that `wipe --keep-data-disks` has begun to reimage, until they have rejoined.
   private(set) var reimaging: Set<NodeName> = []
   /// The disks that the current command has erased, whose names a later command may use again.
   var erasedDisks: Set<String> = []
@@ -154,61 +140,52 @@ package struct InvariantState: Sendable {
   var isForced = false
   /// The agents that any `wipe --keep-data-disks` has named.
   private var everReimaged: Set<NodeName> = []
-  /// For each agent whose system disk is being replaced, this is the number in the Mesos agent ID
-  /// that it had when its VM stopped.
+  /// The number in the ID that each reimaged agent had when its VM stopped.
   var agentNumbers: [NodeName: Int] = [:]
-  /// The current run must hold the leases with these UUIDs whenever it makes a change.
+  /// The UUIDs of the leases that the current run must hold whenever it makes a change.
   var leases: Set<String> = []
-  /// The most recent event concerned the hypervisor with this name.
+  /// The hypervisor of the most recent event.
   var hypervisor = ""
   var foreign = ForeignObjects()
   var checks = 0
-  /// This is the number of changes that had been made to the simulated world when the previous
-  /// event occurred.
+  /// The world's count of changes at the previous event.
   var changes = 0
-  /// This records the metadata of every domain that was defined for each node.
+  /// The metadata of every domain that was defined for each node.
   var defined: [NodeName: Set<VMMetadata>] = [:]
-  /// These are the system disks whose VMs have responded after booting, according to the VMs'
-  /// metadata.
+  /// The system disks whose VMs have completed their first boot, according to their metadata.
   var bootedDisks: Set<String> = []
-  /// DC/OS's installer has started on these disks, and has not failed or been undone.
+  /// The disks on which DC/OS's installer has started, and has not failed or been undone.
   var installing: Set<String> = []
-  /// This records the run that last verified the quorum, and the system disks of the masters that
-  /// it verified.
+  /// The run that last verified the quorum, and the system disks of the masters that it verified.
   var proof: (run: Int, disks: [String?])?
-  /// These are the system disks of all masters that have ever passed dcosforge's quorum check.
+  /// The system disks of all masters that have ever passed the quorum check.
   var verifiedMasterDisks: Set<String> = []
-  /// At this moment, all ensemble members were last seen serving.
+  /// The moment at which all ensemble members were last seen serving.
   var lastComplete: Moment?
   var wasComplete = false
-  /// At this moment, a VM last booted or powered off, or a fault last occurred.
+  /// The moment of the last boot, power-off or fault.
   var lastDisturbance = Moment(sinceStart: .zero)
   var lastFault = Moment(sinceStart: .zero)
   var lastMasterPowerCut: Moment?
   var hasLatePowerCut = false
-  /// These domains were asked to shut down, and have not been started since.
+  /// The domains that were asked to shut down, and have not been started since.
   var shuttingDown: Set<String> = []
   var runBegan = Moment(sinceStart: .zero)
-  /// These are the system disks of agents that lost tasks during an upgrade, for as long as no run
-  /// has reported that loss.
+  /// The system disks of agents that lost tasks in an upgrade, until a run reports that loss.
   var losses: Set<String> = []
-  /// The operator has agreed to these data losses and service interruptions in the current run.
+  /// The losses that the operator has agreed to in the current run.
   var agreed: Set<Loss.Key> = []
-  /// This contains each volume that stores a node's data, indexed by the string that identifies the
-  /// volume in the simulated world.
+  /// The volumes that store a node's data, by their key in the simulated world.
   var dataVolumes: [String: VolumeID] = [:]
-  /// These strings identify the simulated volumes that an injected accident has destroyed.
+  /// The keys of the volumes that an accident has destroyed.
   var lostVolumes: Set<String> = []
-  /// This maps each domain's name to the devices that were attached to it by hand.
+  /// The devices that were attached by hand, by domain name.
   var devices: [String: [String]] = [:]
-  /// This is the simulated operator or host mistake that has happened and has not been corrected
-  /// yet.
+  /// The accident that has not been corrected yet.
   var accident: Accident?
-  /// This agent was accidentally left out of the cluster file.
   var omitted: NodeName? { if case .missingLine(let node) = accident { node } else { nil } }
   var running: [StepID: RunningStep] = [:]
   var command = ""
-  /// This is true if the run has reported the cluster as healthy.
   var reportedHealthy = false
 
   struct RunningStep: Sendable {
@@ -266,16 +243,14 @@ package struct InvariantState: Sendable {
     world.domains.named("\(spec.name)-\(node)")
   }
 
-  /// Splits a name of the form `HYPERVISOR:OBJECT`, stores the first part in ``hypervisor``, and
-  /// returns the second.
+  /// Returns the object of `HYPERVISOR:OBJECT`, and stores the first part in ``hypervisor``.
   mutating func splittingOffHypervisor(_ object: String) -> String {
     let colon = object.utf8.firstIndex(of: UInt8(ascii: ":"))
     hypervisor = colon.map { String(object[..<$0]) } ?? ""
     return colon.map { String(object[$0...].dropFirst()) } ?? object
   }
 
-  /// Returns the node that a domain or volume belongs to according to its name, or nil for a shared
-  /// object.
+  /// Returns the node in a domain's or volume's name, or nil for a shared object.
   func node(of object: String) -> NodeName? {
     let name = object.split(separator: "/").last.map(String.init) ?? object
     return nodesByDomain[name]?.name ?? identity.owner(of: name)
@@ -289,8 +264,7 @@ package struct InvariantState: Sendable {
       }?.volumes ?? [:]
   }
 
-  /// Returns a description of the invariant that this event of the world violates, or nil if there
-  /// is none.
+  /// Returns the invariant that this event of the world violates, if any.
   mutating func evaluate(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     checks += 1
     defer { note(event, world) }
@@ -335,8 +309,6 @@ package struct InvariantState: Sendable {
     }
   }
 
-  /// Records what this event changed in the simulated world, so that the invariants can judge later
-  /// events.
   private mutating func note(_ event: WorldEvent, _ world: SimulatedWorld) {
     changes = world.changes
     switch event.kind {
@@ -390,7 +362,6 @@ package struct InvariantState: Sendable {
     wasComplete = world.ensemble.isComplete
   }
 
-  /// Returns a violation if a libvirt object that does not belong to the cluster has changed.
   mutating func inspect(_ world: SimulatedWorld) -> String? {
     checks += 1
     return foreign.violation(in: world)

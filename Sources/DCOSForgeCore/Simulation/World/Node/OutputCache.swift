@@ -1,9 +1,8 @@
 import ForgeSupport
 
-/// Simulated nodes print the same few thousand lines over and over, so their output is cached.
+/// A cache of script output, since simulated nodes print the same few thousand lines over and over.
 package final class OutputCache: Sendable {
-  /// Once the cache has this many entries for one key type, they are dropped, so that memory stays
-  /// bounded.
+  /// The number of entries of one key type at which they are dropped, to keep memory bounded.
   private static let limit = 5_000
 
   private final class Entries<Key: Hashable, Value> {
@@ -14,9 +13,8 @@ package final class OutputCache: Sendable {
 
   package init() {}
 
-  /// Returns the cached value for the key, and calls `make` only if there is none. The result of
-  /// `make` must therefore depend on nothing but the key. All callers that use the same key type
-  /// and value type share their entries.
+  /// Returns the cached value, or calls `make`, whose result must depend on nothing but the key.
+  /// All callers with the same key type and value type share their entries.
   func value<Key: Hashable, Value, Failure: Error>(
     of key: Key, _ make: () throws(Failure) -> Value
   ) throws(Failure) -> Value {

@@ -3,7 +3,7 @@ package import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
 
-/// This simulates one open SSH connection to a node.
+/// An open SSH connection to a simulated node.
 package final class SimulatedConnection: NodeConnection {
   private let cluster: SimulatedCluster
   private let run: Int
@@ -25,8 +25,7 @@ package final class SimulatedConnection: NodeConnection {
 
   // MARK: the protocol
 
-  /// Runs the steps of a task in order, advancing virtual time for each and injecting any planned
-  /// fault halfway.
+  /// Runs the steps of a task in virtual time, and injects any planned fault halfway.
   package func run(
     _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult {
@@ -69,8 +68,7 @@ package final class SimulatedConnection: NodeConnection {
     return result
   }
 
-  /// Simulates a task on the node and passes its output to `output`. `input` is ignored unless the
-  /// task is the shell command `cat`, which echoes it.
+  /// Runs a task. `input` is ignored unless the task is the shell command `cat`, which echoes it.
   package func stream(
     _ task: NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -85,7 +83,6 @@ package final class SimulatedConnection: NodeConnection {
     return result.status
   }
 
-  /// Uploads a file, which takes virtual time in proportion to its size.
   package func upload(
     _ content: ByteSource, to path: String, mode: UInt16, timeout: Duration,
     progress: (@Sendable (Int64) -> Void)?
@@ -111,7 +108,7 @@ package final class SimulatedConnection: NodeConnection {
     }
   }
 
-  /// Downloads a file from the node. Only files whose content is stored in memory can be read.
+  /// Downloads a file, whose content must be stored in memory.
   package func download(
     _ path: String, timeout: Duration,
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
@@ -177,8 +174,8 @@ package final class SimulatedConnection: NodeConnection {
     try await wait(until: cluster.virtualClock.now.advanced(by: time), deadline, what)
   }
 
-  /// Waits until `moment`, or throws a timeout error if `deadline` comes first. An event on the
-  /// node can end the wait early, and the wait then throws if the connection was lost.
+  /// Waits until `moment`, or throws if `deadline` comes first or the connection is lost. An event
+  /// on the node can end the wait early.
   private func wait(
     until moment: Moment, _ deadline: Moment, _ what: String
   ) async throws(ForgeError) {

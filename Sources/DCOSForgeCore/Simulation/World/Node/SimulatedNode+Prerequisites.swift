@@ -2,16 +2,15 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This extension simulates a node's prerequisites, using the item names of ``Prerequisites``.
+/// A node's prerequisites, with the item names of ``Prerequisites``.
 extension SimulatedNode {
-  /// The simulated base image lacks these prerequisites. All others are satisfied from the start.
+  /// The prerequisites that the base image lacks. All others are satisfied from the start.
   static let lacking: Set<String> = [
     "selinux", "firewalld", "repositories", "package:unzip", "package:ipset", "package:bind-utils",
     "package:yum-utils", "docker", "module:overlay", "docker:settings", "docker:service",
     "sysctl:bridge-nf-call-iptables", "group:nogroup", "group:docker", "locale", "port:53",
   ]
 
-  /// Returns true if the named prerequisite is currently satisfied.
   func isSatisfied(_ item: String) -> Bool {
     if item == "leftovers" {
       return scriptState != "broken"
@@ -20,8 +19,7 @@ extension SimulatedNode {
     return !Self.lacking.contains(item) || satisfied.contains(item)
   }
 
-  /// Returns the results of the simulated subset of DC/OS's preflight checks, in the order in which
-  /// DC/OS runs them.
+  /// Returns the results of a subset of DC/OS's preflight checks, in DC/OS's order.
   func preflightChecks(_ version: DCOSVersion) -> [(line: String, passes: Bool)] {
     let hasDocker = isSatisfied("docker") && isSatisfied("docker:service")
     var checks = [

@@ -5,111 +5,93 @@ import ForgePorts
 import ForgeSupport
 import FoundationEssentials
 
-/// This is the state of one simulated guest. It belongs to the VM's system disk, and survives a
-/// reboot.
+/// The state of one simulated guest, which belongs to its system disk and survives a reboot.
 package struct SimulatedNode: Sendable {
-  /// This is the status of cloud-init.
   package enum CloudInit: String, Sendable {
     case running
     case done
     case error
   }
 
-  /// This represents the install files that `dcos_generate_config.sh` has generated on the
-  /// bootstrap node.
+  /// The install files that `dcos_generate_config.sh` has generated on the bootstrap node.
   struct Generated: Sendable {
     var inputs: String
-    /// The generated install files include upgrade scripts for nodes that run these DC/OS versions.
+    /// The DC/OS versions for which there are upgrade scripts.
     var releases: [DCOSVersion]
-    /// This is the SHA-256 checksum of the generated `dcos_install.sh`.
+    /// The checksum of `dcos_install.sh`.
     var installer: SHA256Sum
-    /// These are the addresses in the configuration's `master_list`.
+    /// The addresses in `master_list`.
     var masters: [IPv4Address]
-    /// These are the contents of the configuration files from which the install files were
-    /// generated, keyed like ``ActiveConfiguration/files``.
+    /// The configuration files that were the input, keyed like ``ActiveConfiguration/files``.
     var genconf: [String: [UInt8]] = [:]
   }
 
-  /// The node's name comes from its domain's metadata.
   package let name: NodeName
-  /// This is the key of the node's system disk, in the form `pool/volume`.
+  /// The key of the system disk, in the form `pool/volume`.
   package internal(set) var disk: String
-  /// The node got this IP address at its last boot.
+  /// The address from the last boot.
   package internal(set) var address: IPv4Address?
-  /// The host name comes from the seed image.
   package internal(set) var hostname: String
-  /// This is the 32-byte Ed25519 public host key from the seed image, or empty if the seed has
-  /// none.
+  /// The 32-byte Ed25519 public host key from the seed image, or empty if the seed has none.
   package internal(set) var hostKey: [UInt8]
-  /// A machine that dcosforge manages but did not create stores this record of which cluster and
-  /// node it belongs to.
+  /// An existing machine's record of the cluster and node that it belongs to.
   var claim: String?
-  /// These Ed25519 public keys may log in to the node.
   package var authorizedKeys: [[UInt8]] { keys.file.compactMap(HostKey.publicKey(inLine:)) }
   package internal(set) var keys: KeysReport
   package internal(set) var resolvers: ResolversReport
-  /// This is false once the node's domain has been undefined or its disk deleted.
+  /// Whether the node still has both its domain and its disk.
   package internal(set) var exists = true
-  /// This is true from the start of a boot until the VM is powered off.
+  /// Whether the VM is on, from the start of its boot.
   package internal(set) var isUp = false
   package internal(set) var boots = 0
-  /// This accumulates the text that injected faults have printed on the console, because libvirt
-  /// appends every boot to the same log.
+  /// The text that faults have printed in all boots, because libvirt appends to the same log.
   var console = ""
   package internal(set) var isListening = false
-  /// This is true if the power was cut during the first boot. The files that cloud-init writes only
-  /// once are then incomplete, and sshd never starts.
+  /// Whether the power was cut during the first boot. The files that cloud-init writes only once
+  /// are then incomplete, and sshd never starts.
   package internal(set) var hasInterruptedFirstBoot = false
-  /// This is true if the node's identity was removed from its disk, so that the disk can be a
-  /// backing file for new VMs that each go through a first boot.
+  /// Whether the node's identity was removed, so that its disk can be a prepared layer.
   package internal(set) var isSealed = false
   package internal(set) var cloudInit = CloudInit.running
-  /// dcosforge has applied these time settings. This is nil while the node uses the image's
-  /// defaults.
+  /// The time settings that dcosforge has applied, or nil for the image's defaults.
   package internal(set) var time: TimeSettings?
-  /// This is true if the kernel considers the clock synchronized.
+  /// Whether the kernel considers the clock synchronized.
   package internal(set) var isClockSynchronised = false
-  /// These are the names of the DC/OS prerequisites, such as `selinux`, that have been installed or
-  /// fixed on the node.
+  /// The prerequisites, such as `selinux`, that have been installed or fixed.
   package internal(set) var satisfied: Set<String> = []
-  /// These are the digests of the operator's custom scripts that have run successfully on this
-  /// node.
+  /// The digests of the operator's scripts that have run successfully.
   var scripts: Set<String> = []
-  /// This maps paths to content, for the uploaded files and the private host key.
+  /// The uploaded files and the private host key, by path.
   package internal(set) var files: [String: ByteSource] = [:]
-  /// This maps the path of each file to its permission bits.
+  /// The permission bits of each file, by path.
   var modes: [String: UInt16] = [:]
-  /// These are the settings of the nginx container that serves DC/OS's install files, or nil if
-  /// none is running.
+  /// The settings of the nginx container that serves the install files, if it runs.
   package internal(set) var serving: NginxSettings?
-  /// Docker and its containers are still starting until this moment.
+  /// The moment until which Docker and its containers are still starting.
   var dockerStarted = Moment(sinceStart: .zero)
   package internal(set) var mounted: [DataDisk] = []
-  /// The disks at these mount points failed to mount because they have no file system.
+  /// The mount points that failed because their disks have no file system.
   var failedMounts: [String] = []
-  /// This is true if DC/OS may be installed although the node's data disks contain state from an
-  /// earlier installation.
+  /// Whether DC/OS may be installed although the data disks have state from an earlier
+  /// installation.
   var isReimaged = false
-  /// This is true if the agent does not offer the Mesos MOUNT disks whose reservations it has lost,
-  /// which protects their data from being erased.
+  /// Whether the agent withholds the `MOUNT` disks that lost their reservations, to protect their
+  /// data.
   var withholdsDisks = false
-  /// This is the DC/OS version whose packages were unpacked on the node ahead of the installation,
-  /// if any.
+  /// The DC/OS version whose packages were unpacked ahead of the installation, if any.
   package internal(set) var stage: String?
   package internal(set) var dcos = DCOSState.absent
   var booted = Moment(sinceStart: .zero)
-  /// DC/OS's units started at this moment. It is nil while they are stopped.
+  /// The moment at which DC/OS's units started, or nil while they are stopped.
   var dcosStarted: Moment?
-  /// Exhibitor's unit started at this moment. It is nil while the unit is stopped.
+  /// The moment at which Exhibitor's unit started, or nil while it is stopped.
   var exhibitorStarted: Moment?
-  /// The Mesos master or agent was last restarted separately from the other units at this moment.
+  /// The moment at which Mesos was last restarted separately from the other units.
   var mesosStarted = Moment(sinceStart: .zero)
-  /// This is true once Exhibitor has started ZooKeeper.
   package internal(set) var runsZooKeeper = false
-  /// This is true if the agent has registered with a Mesos master under its current ID.
+  /// Whether the agent has registered with a Mesos master under its current ID.
   var hasRegistered = false
-  /// `agentNumber` increases when the agent gets a new ID, and `taskNumber` increases when it loses
-  /// its tasks.
+  /// A count of the agent's new IDs. `taskNumber` increases when it loses its tasks.
   var agentNumber = 0
   var taskNumber = 0
   var isGone = false
@@ -118,31 +100,26 @@ package struct SimulatedNode: Sendable {
   /// Whether the agent has given up an ID that it had checkpointed on this system disk.
   var hasDroppedAgentID = false
   var attributes = SimulatedAttributes()
-  /// This is true once every DC/OS component of the node's role is healthy.
+  /// Whether every DC/OS component of the node's role is healthy.
   package internal(set) var isSettled = false
 
-  /// The node's Exhibitor saw these member states at its last poll.
+  /// The member states that the node's Exhibitor saw at its last poll.
   var exhibitorView: [SimulatedEnsemble.Member] = []
-  /// This text lists the version, installer and configuration that DC/OS was installed from, one
-  /// per line. It is nil on a fresh disk.
+  /// The inputs that DC/OS was installed from, one per line, or nil on a fresh disk.
   package internal(set) var installedFrom: String?
-  /// This is true if dcosforge has recorded on the node which version, installer and configuration
-  /// DC/OS was installed from.
+  /// Whether dcosforge has recorded `installedFrom` on the node.
   var hasRecord = true
-  /// If DC/OS was changed outside dcosforge, this is the node's outdated record of what DC/OS was
-  /// installed from.
+  /// The outdated record of the inputs, if DC/OS was changed outside dcosforge.
   var staleRecord: String?
-  /// These are the configuration files of the node's DC/OS installation.
+  /// The configuration files of the node's installation.
   var genconf: [String: [UInt8]] = [:]
   package internal(set) var data = SimulatedData()
   var stagedData: SimulatedData?
-  /// This lists the ZooKeeper data that restores and repairs have replaced and set aside.
+  /// The ZooKeeper data that restores and repairs have set aside.
   package internal(set) var replacedData: [String] = []
-  /// This is true while a restore keeps ZooKeeper from starting, or while a wipe that keeps the
-  /// data disks keeps the Mesos agent from starting.
+  /// Whether a restore keeps ZooKeeper from starting, or a reimage the Mesos agent.
   var isFenced = false
-  /// If the cluster was imported, a master stores here the lease that lets only one dcosforge run
-  /// change the cluster at a time.
+  /// The lease, which a master stores if the cluster was imported.
   var lease: Lease?
   var rebuild: RebuildState?
   var generated: Generated?
@@ -150,34 +127,29 @@ package struct SimulatedNode: Sendable {
   var generationFailure: String?
   var installation: (wanted: Installation, begins: Moment, ends: Moment)?
   var installationFailure: String?
-  /// This describes the upgrade that is in progress, if any.
   var upgrade: (wanted: Upgrade, ends: Moment)?
-  /// This is true if an upgrade has started but not finished, so that no DC/OS service is running.
+  /// Whether an upgrade has started but not finished, so that no DC/OS service runs.
   package internal(set) var isHalfUpgraded = false
-  /// The node's last DC/OS upgrade started at this moment.
+  /// The moment at which the last upgrade started.
   var activated = Moment(sinceStart: .zero)
-  /// The master's services have been running since this moment. Losing the leadership restarts
-  /// them.
+  /// The moment since which the master's services have run. Losing the leadership restarts them.
   var electing = Moment(sinceStart: .zero)
-  /// This is the ID of the node's unfinished upgrade, or nil if there is none.
+  /// The ID of the unfinished upgrade, if any.
   var unfinishedChange: String?
-  /// Before its upgrade, an agent saves its Mesos agent ID and its running tasks here, one per
-  /// line. The text is empty if nothing is saved.
+  /// The agent ID and the running tasks that were saved before an upgrade, one per line.
   var notedTasks = ""
-  /// The node has downloaded the packages for these upgrades. Each upgrade is identified by the
-  /// text that lists its DC/OS version, installer and configuration.
+  /// The inputs of the upgrades whose packages the node has downloaded.
   var fetched: Set<String> = []
-  /// These are the addresses in the `master_list` of the node's installation.
+  /// The addresses in the `master_list` of the node's installation.
   var masters: [IPv4Address] = []
-  /// This is true if the master has a complete replica of Mesos's replicated log.
+  /// Whether the master has a complete replica of Mesos's replicated log.
   var hasMesosLog = false
   /// The system disks of earlier masters whose place this master's etcd has given to a new VM.
   var replacedEtcdMembers: Set<String> = []
 
-  /// This counts the commands and file transfers that have started on the node.
+  /// The number of commands and file transfers that have started.
   package internal(set) var commandCount = 0
-  /// Tasks that wait for an event on this node sleep in this group of the virtual clock, so they
-  /// can be woken together.
+  /// The clock group in which tasks wait for an event on this node, to be woken together.
   let group: Int
   var draw: SeededGenerator
 
@@ -196,7 +168,6 @@ package struct SimulatedNode: Sendable {
     modes[HostKey.privatePath] = 0o600
   }
 
-  /// Creates a node for an existing machine, which dcosforge did not create.
   init(_ machine: ExistingMachine, of node: NodeSpec, keys: [[UInt8]], group: Int, seed: UInt64) {
     self.init(
       name: node.name, disk: "existing/\(node.name)", setUpBy: Seed([]), group: group, seed: seed)
@@ -217,23 +188,21 @@ package struct SimulatedNode: Sendable {
     dcosStarted = nil
   }
 
-  /// This is the role for which DC/OS is installed, or nil if the installation is not complete.
+  /// The role for which DC/OS is installed, or nil if the installation is not complete.
   package var installedRole: NodeRole? {
     if case .installed(let role) = dcos { role } else { nil }
   }
 }
 
 extension SimulatedNode {
-  /// These are the settings that a simulated guest reads from its NoCloud seed image, which
-  /// contains its files as plain text.
+  /// The settings that a guest reads from its NoCloud seed image, whose files are plain text.
   struct Seed: Sendable {
     var hostname: String?
     var hostKey: [UInt8] = []
     var privateHostKey: String?
     var authorizedKeys: [String] = []
     var resolvers: [IPv4Address] = []
-    /// This is the static address from the seed's network configuration, which takes precedence
-    /// over DHCP.
+    /// The static address, which takes precedence over DHCP.
     var address: IPv4Address?
 
     /// Parses only the lines of the seed's YAML or JSON that the simulation needs.
@@ -277,7 +246,7 @@ extension SimulatedNode {
 }
 
 extension SimulatedNode {
-  /// Applies a lease request in the same way as the node script `lease.sh`.
+  /// Applies a lease request as the node script `lease.sh` does.
   mutating func apply(_ request: LeaseRequest) {
     switch request {
     case .write(let new) where claim != nil && (lease?.uuid ?? new.uuid) == new.uuid: lease = new

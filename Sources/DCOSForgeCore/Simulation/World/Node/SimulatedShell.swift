@@ -1,15 +1,14 @@
 package import ForgeModel
 package import ForgePorts
 
-/// This simulates one run's SSH access to the nodes of a simulated world.
+/// One run's SSH access to the nodes of a simulated world.
 package struct SimulatedShell: RemoteShell {
   let cluster: SimulatedCluster
   let run: Int
-  /// The shell logs in with this Ed25519 public key. If it is nil, every node accepts the login.
+  /// The Ed25519 public key for the login, or nil if every node accepts it.
   var identity: [UInt8]?
 
-  /// Opens a connection after a random handshake delay. If no running node has the address, it
-  /// fails only after the whole timeout.
+  /// Opens a connection. If no running node has the address, it fails only after the whole timeout.
   package func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection {
@@ -35,8 +34,6 @@ package struct SimulatedShell: RemoteShell {
 }
 
 extension SimulatedWorld {
-  /// Logs in to the node at the endpoint, or throws if sshd refuses the connection, or the host key
-  /// or user key is wrong.
   mutating func connect(
     to endpoint: NodeEndpoint, for shell: SimulatedShell
   ) throws(ForgeError) -> SimulatedConnection {

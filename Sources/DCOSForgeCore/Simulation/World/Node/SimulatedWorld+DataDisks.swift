@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This is the part of a simulated node's state that is stored on one of its disks.
+/// The part of a simulated node's state that is stored on one of its disks.
 struct SimulatedFileSystem: Sendable {
   var files: [String: ByteSource] = [:]
   var zooKeeper = SimulatedData()
@@ -10,13 +10,12 @@ struct SimulatedFileSystem: Sendable {
 }
 
 extension SimulatedNode {
-  /// In the simulation, this file lists the mount points of the reserved `MOUNT` disks, one per
+  /// The file that, in the simulation, lists the reserved `MOUNT` disks' mount points, one per
   /// line.
   static let reservationsPath = "/var/lib/mesos/slave/meta/resources/resources.info"
   static let zooKeeperPath = "/var/lib/dcos/exhibitor/zookeeper"
 
-  /// Returns the mount point of the data disk that contains `path`, or nil if the path is on the
-  /// system disk.
+  /// Returns the mount point of the data disk that contains `path`, or nil for the system disk.
   func mountPoint(of path: String) -> String? {
     mounted.map(\.mount).filter { (path + "/").hasPrefix($0 + "/") }.max()
   }
@@ -43,9 +42,9 @@ extension SimulatedNode {
     }
   }
 
-  /// These are the `MOUNT` disks that contain files but have no reservation. Mesos offers such a
-  /// disk as free, and erases it when the next volume is created there (`syncCheckpointedResources`
-  /// in `src/slave/slave.cpp`).
+  /// The `MOUNT` disks that have files but no reservation. Mesos offers such a disk as free, and
+  /// erases it when the next volume is created there (`syncCheckpointedResources` in
+  /// `src/slave/slave.cpp`).
   var unreservedDisks: [String] {
     var reserved: [Substring] = []
     if case .bytes(let bytes)? = files[Self.reservationsPath] {
@@ -57,8 +56,8 @@ extension SimulatedNode {
   }
 }
 
-/// This extension simulates data disks. A disk's content is stored in the ``SimulatedNode`` while
-/// the node runs, and in the simulated volume otherwise.
+/// Data disks, whose content is in the ``SimulatedNode`` while it runs, and otherwise in the
+/// volume.
 extension SimulatedWorld {
   private func volume(of data: DataDisk, on disk: String) -> (pool: String, name: String)? {
     guard let domain = domains.on(disk: disk),
@@ -75,8 +74,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Records the unformatted data disks as failed mounts when the node boots. DC/OS then does not
-  /// start, because its units require those mounts.
+  /// Records unformatted data disks as failed mounts, which keep DC/OS's units from starting.
   mutating func checkMounts(on disk: String) {
     let blank = machines[disk]?.mounted.filter { data in
       volume(of: data, on: disk).map { pools[$0]?.volumes[$1]?.fileSystem == nil } ?? false

@@ -5,8 +5,7 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// This extension simulates a node's systemd journal, and the output of the scripts that read logs
-/// and collect the diagnostic bundle.
+/// A node's systemd journal, and the scripts that read logs and collect the diagnostic bundle.
 extension SimulatedWorld {
   struct JournalLine: Sendable {
     var moment: Moment
@@ -16,11 +15,10 @@ extension SimulatedWorld {
     var isFromSystemd = false
   }
 
-  /// One request that follows a simulated journal lasts this long.
+  /// The duration of one request that follows the journal.
   static let followTime = Duration.seconds(20)
 
-  /// Returns the journal lines that systemd units write for an event. They use the real programs'
-  /// messages, without log prefixes.
+  /// Returns the lines that units log for an event: the real messages, without log prefixes.
   func journalLines(_ event: WorldEvent) -> [JournalLine] {
     func line(_ node: NodeName, _ unit: String, _ text: String) -> JournalLine {
       JournalLine(moment: event.moment, node: node, unit: unit, text: text)
@@ -58,7 +56,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Converts a moment to microseconds since 1970-01-01 00:00 UTC.
+  /// Converts a moment to microseconds since 1970.
   private func microseconds(_ moment: Moment) -> Int64 {
     (VirtualClock.calendarStart + moment.sinceStart.wholeMilliseconds) * 1000
   }
@@ -127,7 +125,6 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Appends a line to a node's journal on behalf of a systemd unit.
   package func log(_ node: NodeName, unit: String, _ text: String) {
     change { world in
       world.journal.append(.init(moment: world.now, node: node, unit: unit, text: text))

@@ -3,8 +3,7 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// This extension produces the output of simulated node tasks from the node's state, using each
-/// task's report format from `NodeProtocol`.
+/// The output of node tasks, in the report formats of `NodeProtocol`.
 extension SimulatedWorld {
   /// Returns the exit status and output of a task whose steps have finished.
   func result(of task: NodeTask, _ taskSchedule: TaskSchedule, on disk: String) -> CommandResult {
@@ -87,9 +86,8 @@ extension SimulatedWorld {
     CommandResult(status: .exited(0), standardOutput: text)
   }
 
-  /// Returns a successful result with the formatted records, and caches the text. The cache key
-  /// contains the records but not the formatter, so all callers must format a given type of records
-  /// in the same way.
+  /// Returns a result with the formatted records, and caches the text. The formatter is not part of
+  /// the cache key, so all callers must format a type of records in the same way.
   func printed<Records: Hashable>(_ records: Records, _ text: (Records) -> String) -> CommandResult
   {
     Self.printed(cache.value(of: records) { text(records) })
@@ -101,7 +99,7 @@ extension SimulatedWorld {
 
   // MARK: an operator's commands
 
-  /// Returns the duration of an operator's shell command. Only `sleep` takes any time.
+  /// Returns the duration of a shell command. Only `sleep` takes any time.
   static func time(of command: String) -> Duration {
     let words = command.split(separator: " ")
     guard words.first == "sleep", words.count == 2, let seconds = Double(words[1]) else {
@@ -110,13 +108,10 @@ extension SimulatedWorld {
     return .milliseconds(Int64(max(0, min(seconds, 1_000_000)) * 1000))
   }
 
-  /// Returns true if the script's last line is `false`, which makes a simulated script fail.
   static func fails(_ script: OperatorScript) -> Bool {
     script.content.split(separator: "\n").last == "false"
   }
 
-  /// Simulates the few shell commands that a node supports. Any other command exits with status
-  /// 127.
   private static func shell(_ command: String) -> CommandResult {
     let words = command.split(separator: " ", maxSplits: 1).map(String.init)
     let rest = words.count > 1 ? words[1] : ""
@@ -196,14 +191,13 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Returns the checksum of the `dcos_install.sh` that a simulated bootstrap node generates.
-  /// `inputs` is the text that lists the DC/OS parameters and genconf files.
+  /// Returns the checksum of the `dcos_install.sh` that is generated from these inputs.
   package static func installer(of inputs: String) -> SHA256Sum {
     SHA256Sum(hashing: Array(inputs.utf8))
   }
 
-  /// Returns the checksum that a simulated node reports for the content. Bytes in memory get their
-  /// real SHA-256. A local file is never read, so its checksum is derived from its path and size.
+  /// Returns the checksum that a simulated node reports. A local file is never read, so its
+  /// checksum is derived from its path and size.
   package static func checksum(of content: ByteSource) -> SHA256Sum {
     let bytes: [UInt8] =
       switch content {

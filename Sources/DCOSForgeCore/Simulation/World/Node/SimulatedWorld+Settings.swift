@@ -1,10 +1,9 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// This extension simulates changes to a node's authorized keys and DNS resolvers.
+/// Changes to a node's authorized keys and DNS resolvers.
 extension SimulatedWorld {
-  /// Each case is the new content of one file that a node script replaces when it changes the
-  /// node's authorized keys or DNS resolvers. A run can be killed between any two replacements.
+  /// The new content of one file that a script replaces. A run can be killed between any two.
   enum Setting: Sendable {
     case keyRecord([String])
     case keyFile(KeyEdit)

@@ -3,16 +3,15 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// This extension simulates the duration and the effects of node tasks.
+/// The duration and the effects of node tasks.
 extension SimulatedWorld {
-  /// A simulated node executes each remote task as a sequence of these steps.
   enum TaskStep: Sendable {
-    /// The step takes the given time, and then applies its effect.
+    /// A step that takes the given time, and then applies its effect.
     case work(Duration, Effect)
     case wait(Waiting)
   }
 
-  /// The change that one step of a remote task makes to the simulated node or cluster.
+  /// The change that one step makes to the node or the cluster.
   enum Effect: Sendable {
     case nothing
     case configureTime(TimeSettings)
@@ -42,35 +41,30 @@ extension SimulatedWorld {
     case lease(LeaseRequest)
   }
 
-  /// A task can wait for one of these background processes on its node.
+  /// A background process that a task can wait for.
   enum Waiting: Sendable {
     case cloudInit, generation, installation, upgrade
   }
 
-  /// A planned fault drops the connection or reboots the node in the middle of a task.
+  /// A fault in the middle of a task.
   enum PlannedFault: Sendable {
     case drop, reboot
   }
 
-  /// These are the reasons why a simulated task can refuse to do its work.
   enum Refusal: Sendable {
     case noDirectory, corrupt, noDocker, unproved
   }
 
-  /// This contains the steps of a remote task that is running on a simulated node, and the results
-  /// that they have produced.
+  /// The steps of a running task, and the results that they have produced.
   struct TaskSchedule: Sendable {
     var steps: [TaskStep] = []
     var reports: [PrerequisiteRecord] = []
-    /// This is the reason why the simulated task refuses to do its work, or nil if it proceeds.
     var refusal: Refusal?
-    /// This is Mesos's response to the task's operator API call. It stays at status 503 unless the
-    /// call is applied.
+    /// Mesos's response to the operator API call, which stays 503 unless the call is applied.
     var mesosAnswer: OperatorAnswer = (503, "")
     /// What a task that talks to Marathon prints.
     var marathonOutput = ""
-    /// This is true if the simulated task waits for a background process that an earlier SSH
-    /// connection started on the node.
+    /// Whether the task waits for a background process that an earlier connection started.
     var hasJoined = false
     var preflight: [String] = []
     var failures: Int { preflight.count { $0.hasPrefix("FAIL") || $0.hasSuffix("FAIL") } }
@@ -253,7 +247,6 @@ extension SimulatedWorld {
     }
   }
 
-  /// Returns the output lines of DC/OS's preflight on the node.
   private func preflight(for wanted: Installation, _ node: SimulatedNode) -> [String] {
     var checks = node.preflightChecks(wanted.version)
     for case .preflightFails(node.name, let check) in faults {
@@ -267,7 +260,6 @@ extension SimulatedWorld {
 
   // MARK: effects
 
-  /// Applies to the simulated node on `disk` the change that one step of a remote task makes.
   mutating func apply(_ effect: Effect, _ taskSchedule: inout TaskSchedule, on disk: String) {
     guard let node = machines[disk] else { return }
     switch effect {
@@ -350,8 +342,7 @@ extension SimulatedWorld {
     schedule(.shutsDown, within: timings.powerOff, disk: disk)
   }
 
-  /// Returns the moment at which the background process is currently expected to finish, or nil if
-  /// it is not running.
+  /// Returns the moment at which the process is expected to finish, or nil if it is not running.
   func end(of what: Waiting, on disk: String) -> Moment? {
     guard let node = machines[disk] else { return nil }
     return switch what {
@@ -363,8 +354,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Counts a new command on the node, and returns the fault that is planned for it, if any. `kind`
-  /// is nil for a file transfer.
+  /// Counts a new command, and returns any fault planned for it. `kind` is nil for a file transfer.
   mutating func plannedFault(of kind: TaskKind?, on disk: String) -> PlannedFault? {
     machines[disk]?.commandCount += 1
     guard let node = machines[disk] else { return nil }

@@ -1,12 +1,11 @@
 import ForgeSupport
 
-/// This box passes the result of a simulated run's top-level task to the code that drives the
-/// simulation.
+/// A box that passes the result of a run's top-level task to the simulation's driver.
 final class ResultBox<Value: Sendable>: Sendable {
   private let result = Locked<Result<Value, any Error>?>(nil)
   private let hasResult = Locked(false)
 
-  /// This is true once a result is stored. Reading it is much cheaper than copying the result.
+  /// Whether a result is stored, which is much cheaper to read than the result.
   var isSet: Bool { hasResult.withLock { $0 } }
 
   func set(_ value: Result<Value, any Error>) {

@@ -1,14 +1,13 @@
 package import ForgePorts
 import ForgeSupport
 
-/// This runs asynchronous code against a simulated world on the calling thread. The same seed
+/// A runner of asynchronous code against a simulated world, on the calling thread. The same seed
 /// always produces the same execution.
 package enum Simulation {
-  /// A run that exceeds one of these limits counts as never finishing.
+  /// The limits beyond which a run counts as never finishing.
   package struct Limits: Hashable, Sendable {
-    /// A simulated run fails if it takes more than this much virtual time.
     package var virtualTime = Duration.seconds(24 * 3600)
-    /// A simulated run fails if it needs more than this many executor jobs.
+    /// The maximum number of executor jobs.
     package var jobs = 2_000_000
 
     package init() {}
@@ -18,35 +17,34 @@ package enum Simulation {
 
   package struct Outcome<Value: Sendable>: Sendable {
     package var value: Value
-    /// This digest covers every scheduling choice and every event. The same seed gives the same
-    /// digest in every process.
+    /// A digest of every scheduling choice and event, which is the same for a seed in every
+    /// process.
     package var digest: UInt64
-    /// This is the virtual time that the simulated run took.
+    /// The duration in virtual time.
     package var elapsed: Duration
-    /// This counts the executor jobs that ran.
+    /// The number of executor jobs that ran.
     package var jobs: Int
   }
 
-  /// This error explains why a simulated run did not finish.
+  /// The reason why a simulated run did not finish.
   package struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
     package enum Reason: Hashable, Sendable {
-      /// No job is runnable, and no task is sleeping on the virtual clock.
+      /// A state in which no job is runnable and no task sleeps on the virtual clock.
       case deadlock
-      /// The run exceeded its limit of virtual time.
+      /// An exceeded limit of virtual time.
       case virtualTime
-      /// The run exceeded its limit of executor jobs.
+      /// An exceeded limit of executor jobs.
       case jobs
-      /// An observer reported this violation of an invariant.
+      /// A violation that an observer reported.
       case violation(String)
-      /// The simulation killed the dcosforge run on purpose.
+      /// A deliberate kill by the simulation.
       case killed
     }
 
     package var reason: Reason
-    /// Running the simulation with this seed reproduces the failure.
+    /// The seed that reproduces the failure.
     package var seed: UInt64
     package var moment: Moment
-    /// These are the last events in the simulated world before the failure.
     package var lastEvents: [String]
 
     package var description: String {
@@ -55,7 +53,6 @@ package enum Simulation {
     }
   }
 
-  /// Runs `body` in a new simulated world with the given faults.
   package static func run<Value: Sendable>(
     seed: UInt64, faults: FaultPlan = .none, limits: Limits = .standard,
     _ body: @escaping @Sendable (SimulatedCluster) async throws -> Value
@@ -105,8 +102,7 @@ extension SimulatedWorld {
   }
 }
 
-/// The driver executes one run. It runs jobs while any is runnable, and otherwise advances virtual
-/// time.
+/// A driver that runs jobs while any is runnable, and otherwise advances virtual time.
 private struct Driver {
   let cluster: SimulatedCluster
   let limits: Simulation.Limits
@@ -163,8 +159,7 @@ private struct Driver {
     cluster.change { $0.advance(to: next) }
   }
 
-  /// Runs the remaining executor jobs of a killed dcosforge run so that its tasks finish. Their
-  /// calls no longer affect the simulated cluster.
+  /// Runs the remaining jobs of a killed run so that its tasks finish. Their calls have no effect.
   private func drain(until isOver: () -> Bool) {
     let limit = executor.count + limits.jobs
     while executor.count < limit {

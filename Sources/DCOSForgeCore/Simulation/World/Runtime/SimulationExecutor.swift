@@ -1,8 +1,8 @@
 import ForgeSupport
 
-/// This executor runs a simulation's jobs on the calling thread, and uses the seed to choose among
-/// the runnable jobs. Child tasks, `async let` and default actors inherit it as their task executor
-/// preference. Unstructured tasks and actors with a custom executor would bypass it.
+/// An executor that runs jobs on the calling thread, in an order that the seed chooses. Child
+/// tasks, `async let` and default actors inherit it as their task executor preference. Unstructured
+/// tasks and actors with a custom executor would bypass it.
 final class SimulationExecutor: TaskExecutor {
   private struct State {
     var jobs: [UnownedJob] = []
@@ -37,9 +37,9 @@ final class SimulationExecutor: TaskExecutor {
     return true
   }
 
-  /// This counts the executor jobs that have run.
+  /// The number of jobs that have run.
   var count: Int { state.withLock { $0.count } }
 
-  /// This digest covers every scheduling choice so far.
+  /// A digest of every scheduling choice so far.
   var digest: UInt64 { state.withLock { $0.digest.value } }
 }

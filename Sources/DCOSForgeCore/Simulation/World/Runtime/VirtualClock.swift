@@ -1,16 +1,16 @@
 package import ForgePorts
 import ForgeSupport
 
-/// This clock stands still while any job is runnable, and then jumps to the next scheduled moment.
-/// ``Simulation`` advances it. Its calendar time starts at 2024-01-01 00:00 UTC.
+/// A clock that stands still while any job is runnable, and then jumps to the next scheduled
+/// moment. ``Simulation`` advances it.
 package final class VirtualClock: ForgeClock {
   private struct Sleeper {
-    /// All sleepers with the same group can be woken together before their deadlines.
+    /// The group whose sleepers can be woken together before their deadlines.
     var group: Int?
     var continuation: CheckedContinuation<Void, any Error>
   }
 
-  /// An alarm is the deadline at which a sleeping task wakes, unless it is woken earlier.
+  /// The deadline at which a sleeping task wakes.
   private struct Alarm: Comparable {
     var moment: Moment
     var id: UInt64
@@ -22,10 +22,10 @@ package final class VirtualClock: ForgeClock {
 
   private struct State {
     var now = Moment(sinceStart: .zero)
-    /// The keys are IDs that increase in the order in which the tasks went to sleep.
+    /// The sleepers, by IDs that increase in the order in which they went to sleep.
     var sleepers: [UInt64: Sleeper] = [:]
     var groups: [Int: [UInt64]] = [:]
-    /// The heap may still contain the alarms of sleepers that were woken early.
+    /// The alarms, which may include those of sleepers that were woken early.
     var alarms = Heap<Alarm>()
     var lastID: UInt64 = 0
 
@@ -49,8 +49,7 @@ package final class VirtualClock: ForgeClock {
       return nil
     }
 
-    /// Returns the earliest alarm whose task is still sleeping, and discards the stale alarms
-    /// before it.
+    /// Returns the earliest alarm whose task still sleeps, and discards the stale ones before it.
     mutating func nextAlarm() -> Alarm? {
       while let alarm = alarms.first, sleepers[alarm.id] == nil { _ = alarms.removeFirst() }
       return alarms.first
@@ -65,13 +64,12 @@ package final class VirtualClock: ForgeClock {
 
   package var now: Moment { state.withLock { $0.now } }
 
-  /// This is the virtual calendar time in milliseconds since 1970-01-01 00:00 UTC.
+  /// The virtual calendar time, in milliseconds since 1970.
   package var wallMilliseconds: Int64 { Self.calendarStart + now.sinceStart.wholeMilliseconds }
 
-  /// The clock starts at this calendar time, in milliseconds since 1970-01-01 00:00 UTC.
+  /// The calendar time at the start, 2024-01-01 00:00 UTC, in milliseconds since 1970.
   static let calendarStart: Int64 = 1_704_067_200_000
 
-  /// Suspends until the simulation has advanced the clock to `moment`.
   package func sleep(until moment: Moment) async throws {
     try await sleep(until: moment, group: nil)
   }
@@ -106,17 +104,16 @@ package final class VirtualClock: ForgeClock {
     }
   }
 
-  /// This is the earliest deadline of a sleeping task, or nil if no task is sleeping.
+  /// The earliest deadline of a sleeping task.
   var nextMoment: Moment? { state.withLock { $0.nextAlarm()?.moment } }
 
-  /// Advances the clock and wakes every task whose deadline has passed. Tasks with equal deadlines
-  /// wake in the order in which they went to sleep.
+  /// Advances the clock and wakes the tasks that are due. Tasks with equal deadlines wake in the
+  /// order in which they went to sleep.
   func advance(to moment: Moment) {
     state.withLock { $0.now = max($0.now, moment) }
     while let sleeper = state.withLock({ $0.takeDue() }) { sleeper.continuation.resume() }
   }
 
-  /// Wakes all tasks of the group before their deadlines.
   func wake(group: Int) {
     let sleepers = state.withLock { state in
       let members = state.groups[group] ?? []
