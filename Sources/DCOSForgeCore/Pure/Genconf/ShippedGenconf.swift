@@ -1,6 +1,6 @@
 package import ForgeModel
 
-/// Provides the repository's example `genconf/` directory, which is embedded in the executable.
+/// The repository's example `genconf/` directory, embedded in the executable.
 package enum ShippedGenconf {
   package struct File: Sendable {
     package var name: String
@@ -8,8 +8,7 @@ package enum ShippedGenconf {
     package var isExecutable = false
   }
 
-  /// Returns the example files, filled in with a cluster's name and addresses. If `cluster` is nil,
-  /// they keep the default cluster's values.
+  /// Returns the example files, with the name and addresses of `cluster` or the default cluster.
   package static func files(for cluster: ClusterSpec? = nil) -> [File] {
     var config = String(decoding: PackageResources.cluster_yaml, as: UTF8.self)
     var detect = String(decoding: PackageResources.ip_detect, as: UTF8.self)
@@ -34,16 +33,15 @@ package enum ShippedGenconf {
   }
 }
 
-/// This extension produces the genconf files that `init` writes, which refer to the cluster file
-/// instead of repeating its values.
+/// The files that `init` writes, which refer to the cluster file instead of repeating its values.
 extension ShippedGenconf {
   static let derivedNote =
     "# bootstrap_url, cluster_name and the masters come from the cluster file"
-  /// This placeholder expands to the cluster file's resolvers. The `resolvers` key cannot simply be
-  /// omitted, because DC/OS would then default to Google's servers.
+  /// The placeholder for the cluster file's resolvers. The key cannot be omitted, because DC/OS
+  /// would then default to Google's servers.
   private static let resolvers = "${network.resolvers}"
-  /// This placeholder expands to the first master's address. If the script runs unexpanded, the RFC
-  /// 5737 fallback address selects the default route.
+  /// The placeholder for the first master's address. If the script runs unexpanded, the RFC 5737
+  /// fallback address selects the default route.
   private static let peer = "${FIRST_MASTER:-192.0.2.1}"
   private static let peerNote = (
     starter: "dcosforge fills in that master's address from the cluster file.",
@@ -69,14 +67,12 @@ extension ShippedGenconf {
     return files
   }
 
-  /// Returns true if `init` wrote this genconf file, even if it was edited since. Such a file still
-  /// has a placeholder or comment that refers to the cluster file.
+  /// Returns whether the file still has a placeholder or comment that `init` wrote.
   package static func followsClusterFile(_ bytes: [UInt8]) -> Bool {
     [derivedNote, resolvers, peer].contains { bytes.contains($0.utf8) }
   }
 
-  /// Replaces the resolvers placeholder with the cluster's resolvers, without changing any line
-  /// numbers.
+  /// Replaces the placeholder for the resolvers, without changing any line numbers.
   package static func expanding(config: [UInt8], for cluster: ClusterSpec) -> [UInt8] {
     let servers = cluster.network.guestResolvers.map(\.description).joined(separator: ", ")
     return config.replacing(Array(resolvers.utf8), with: "[\(servers)]".utf8)

@@ -3,9 +3,9 @@ package import ForgeModel
 
 extension WrittenParameter {
   /// Returns the top-level parameters of a DC/OS configuration, in file order. In a block-style
-  /// file, each parameter keeps its original lines, because earlier dcosforge releases used those
-  /// lines to record what DC/OS's installation files were generated from. A file that is not a
-  /// mapping is treated as a single parameter.
+  /// file, each keeps its original lines, because earlier releases recorded those lines as the
+  /// input of DC/OS's installation files. A file that is not a mapping counts as a single
+  /// parameter.
   package static func all(in config: [UInt8]) -> [WrittenParameter] {
     let values = ParameterValue.all(in: config)
     var parameters = written(in: config)
@@ -60,15 +60,13 @@ extension WrittenParameter {
     return parameters.map(\.trimmed)
   }
 
-  /// Returns true if the line is blank or a comment. The result is meaningless for a line inside a
-  /// quoted or block scalar.
+  /// Returns whether a line outside a quoted or block scalar is blank or a comment.
   fileprivate static func isComment(_ line: some StringProtocol) -> Bool {
     let first = line.first { $0 != " " && $0 != "\t" }
     return first == nil || first == "#"
   }
 
-  /// Returns the parameter without trailing blank lines, which a block scalar picks up before the
-  /// next parameter.
+  /// The parameter without the trailing blank lines that a block scalar picks up.
   fileprivate var trimmed: WrittenParameter {
     var trimmed = self
     while trimmed.lines.last?.allSatisfy(\.isWhitespace) == true, trimmed.lines.count > 1 {
@@ -78,11 +76,11 @@ extension WrittenParameter {
   }
 }
 
-/// Locates the top-level parameters in the text of a DC/OS configuration.
+/// The positions of the top-level parameters in the text of a DC/OS configuration.
 private struct GenconfOutline {
   struct Entry {
     var key: YAMLEvent
-    /// The range of the value is measured in Unicode scalars from the start of the file.
+    /// The range of the value, in Unicode scalars from the start of the file.
     var value: Range<Int>
     var isCompound: Bool
   }
@@ -90,10 +88,9 @@ private struct GenconfOutline {
   private struct NotAMappingError: Error {}
 
   var entries: [Entry] = []
-  /// This is true if the top-level mapping is in block style, with each key at the start of a line
-  /// and no braces.
+  /// Whether the top-level mapping is in block style, with each key at the start of a line.
   var isBlock = false
-  /// Contains the numbers of the lines that start inside a quoted or block scalar.
+  /// The numbers of the lines that start inside a quoted or block scalar.
   var linesInsideScalars: Set<Int> = []
 
   init(_ bytes: [UInt8]) throws {
@@ -137,8 +134,6 @@ private struct GenconfOutline {
     }
   }
 
-  /// Returns the numbers of the lines that start inside a quoted or block scalar, where line breaks
-  /// and `#` are part of the value.
   private static func linesInside(_ event: YAMLEvent, _ text: [Unicode.Scalar]) -> Range<Int> {
     guard event.kind == .scalar, event.style != .plain else { return 0..<0 }
     var written = text[event.range]
@@ -155,8 +150,7 @@ private struct GenconfOutline {
 }
 
 extension GenconfOutline.Entry {
-  /// Creates the parameter from the line that contains its key. The caller appends the remaining
-  /// lines.
+  /// Creates the parameter from the line with its key. The caller appends the remaining lines.
   func parameter(startingAt line: Substring) -> WrittenParameter {
     var name = line.prefix { $0 != ":" }
     var rest = line.dropFirst(name.count)
@@ -169,8 +163,7 @@ extension GenconfOutline.Entry {
       isCompound: isCompound)
   }
 
-  /// Extracts the parameter from a flow-style file, where its value may start or end in the middle
-  /// of a line.
+  /// Extracts the parameter from a flow-style file, where a value may start or end within a line.
   func parameter(
     in text: String.UnicodeScalarView, linesInsideScalars: Set<Int>
   ) -> WrittenParameter {
@@ -187,7 +180,6 @@ extension GenconfOutline.Entry {
       name: plainName, lines: lines.map { String($0.1) }, isCompound: isCompound)
   }
 
-  /// Returns the key with its whitespace replaced by underscores.
   private var plainName: String {
     key.text.split(whereSeparator: \.isWhitespace).joined(separator: "_")
   }

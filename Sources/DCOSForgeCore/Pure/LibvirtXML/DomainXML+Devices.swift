@@ -1,7 +1,7 @@
 import ForgeModel
 import FoundationXML
 
-/// This extension reads the devices from a domain's XML as libvirt dumps it.
+/// The devices in a domain's XML, as libvirt dumps it.
 extension DomainXML {
   static func disks(of domain: XMLTree?) -> [XMLTree] {
     domain?.first("devices")?.elements("disk") ?? []
@@ -14,7 +14,6 @@ extension DomainXML {
     return source["file"] ?? source["dev"] ?? source["name"]
   }
 
-  /// Returns the disks that have a source, with the backing files that the XML lists.
   static func diskRecords(of domain: XMLTree?) -> [DomainRecord.Disk] {
     disks(of: domain).compactMap { element in
       guard let top = path(of: element) else { return nil }
@@ -47,9 +46,8 @@ extension DomainXML {
     return (update(type: "network", source: network), update(type: type, source: source))
   }
 
-  /// Reads the domain's disks and interfaces into `record`, and lists the devices that dcosforge
-  /// did not add. The disks that dcosforge adds are vda, the seed image, and the data disks in the
-  /// domain's metadata.
+  /// Reads the disks and interfaces into `record`, and lists the devices that dcosforge did not
+  /// add. Its own disks are vda, the seed image, and the data disks in the domain's metadata.
   static func readDevices(of domain: XMLTree?, into record: inout DomainRecord) {
     let devices = domain?.first("devices")
     record.disks = diskRecords(of: domain)

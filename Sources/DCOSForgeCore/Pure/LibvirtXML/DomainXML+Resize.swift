@@ -14,10 +14,9 @@ extension DomainXML {
     return domain.rendered
   }
 
-  /// Applies the settings named in `parts`, and the metadata, from `wanted` to a domain's XML,
-  /// leaving everything else unchanged. `data` contains the paths of the data volumes. Returns nil
-  /// if the XML cannot be parsed, has no free target for a new disk, or has NUMA cells that would
-  /// have to change.
+  /// Applies only the metadata and `parts` of `wanted` to a domain's XML. `data` has the paths of
+  /// the data volumes. Returns nil if the XML is invalid, has no free target for a new disk, or has
+  /// NUMA cells that would have to change.
   package static func resized(
     _ xml: String, to wanted: DomainDefinition, parts: Set<MachinePart>, data: [String]
   ) -> String? {

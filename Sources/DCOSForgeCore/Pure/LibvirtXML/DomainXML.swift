@@ -1,20 +1,19 @@
 package import ForgeModel
 import FoundationXML
 
-/// Generates and parses libvirt domain XML (`https://libvirt.org/formatdomain.html`).
+/// The XML of libvirt domains (`https://libvirt.org/formatdomain.html`).
 package enum DomainXML {
-  /// This XML namespace identifies dcosforge's element in a domain's metadata.
+  /// The namespace of dcosforge's element in a domain's metadata.
   package static let namespace = "urn:dcosforge:mark:1"
   package static let prefix = "dcosforge"
 
-  /// Contains the paths of a domain's volumes on the hypervisor host. Disks are attached as files
-  /// instead of pool volumes, because libvirt's AppArmor helper does not resolve volumes and QEMU
-  /// would be denied access.
+  /// The paths of a domain's volumes on the hypervisor host. Disks are attached as files, because
+  /// libvirt's AppArmor helper does not resolve pool volumes and QEMU would be denied access.
   package struct Paths: Hashable, Sendable {
     var disk: String
     var seed: String
     var console: String?
-    /// The data disk paths are in the order of ``DomainDefinition/dataVolumes``.
+    /// The paths of the data disks, in the order of ``DomainDefinition/dataVolumes``.
     var data: [String]
 
     package init(disk: String, seed: String, console: String? = nil, data: [String] = []) {
@@ -25,8 +24,7 @@ package enum DomainXML {
     }
   }
 
-  /// Returns the domain XML for a node. The VM is a minimal q35 machine without USB or a memory
-  /// balloon.
+  /// Returns the XML of a minimal q35 machine without USB or a memory balloon.
   package static func render(_ domain: DomainDefinition, paths: Paths) -> String {
     XMLElement(
       "domain", ["type": domain.usesKVM ? "kvm" : "qemu"],
@@ -165,8 +163,7 @@ package enum DomainXML {
 
   // MARK: metadata
 
-  /// Returns the metadata in the form that libvirt's call to set it expects. The XML has no
-  /// namespace, because libvirt adds that itself.
+  /// Returns the metadata for libvirt's call that sets it, which adds the namespace itself.
   package static func metadataXML(_ metadata: VMMetadata) -> String {
     element(metadata, prefix: "").rendered
   }
@@ -212,8 +209,7 @@ package enum DomainXML {
     return element
   }
 
-  /// Parses the metadata element that libvirt returns for dcosforge's namespace. Returns nil if the
-  /// element is not valid node metadata.
+  /// Parses the metadata element that libvirt returns for dcosforge's namespace.
   package static func metadata(in xml: String) -> VMMetadata? {
     guard let root = XMLTree(xml), root.localName == "node",
       let cluster = root["cluster"],
@@ -250,17 +246,15 @@ package enum DomainXML {
     return metadata
   }
 
-  /// This XML namespace identifies the metadata element that records a shutdown request for a
-  /// running guest.
+  /// The namespace of the metadata element that records a shutdown request for a running guest.
   package static let shutdownNamespace = "urn:dcosforge:shutdown:1"
 
-  /// Returns the metadata element that records a shutdown request. `time` is in seconds since 1970.
+  /// Returns the element for a shutdown request at `time`, in seconds since 1970.
   package static func shutdown(at time: Int64) -> String {
     XMLElement("shutdown", ["requested": String(time)]).rendered
   }
 
-  /// Fills in the fields of `record` that are available only from the domain's XML, such as its
-  /// devices.
+  /// Fills in the fields of `record` that only the domain's XML provides.
   package static func read(_ xml: String, into record: inout DomainRecord) {
     let root = XMLTree(xml, root: "domain")
     readDevices(of: root, into: &record)
@@ -276,14 +270,13 @@ package enum DomainXML {
       .replacing(#"<link state="down""#, with: #"<link state="up""#)
   }
 
-  /// Returns the node's network interface if its link is down. Only the first interface is the
-  /// node's, because an operator may have added others.
+  /// Returns the first interface if its link is down. Any others were added by an operator.
   private static func disconnectedInterface(of root: XMLTree?) -> XMLTree? {
     let interface = root?.first("devices")?.first("interface")
     return interface?.first("link")?["state"] == "down" ? interface : nil
   }
 
-  /// Returns the path of the serial console's log file in a domain's XML, or nil if it has none.
+  /// Returns the path of the serial console's log file.
   package static func consoleFile(in xml: String) -> String? {
     let devices = XMLTree(xml, root: "domain")?.first("devices")
     return devices?.elements("serial").lazy.compactMap { $0.first("log")?["file"] }.first

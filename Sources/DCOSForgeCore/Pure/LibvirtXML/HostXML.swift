@@ -1,9 +1,8 @@
 package import ForgeModel
 
-/// Parses libvirt's descriptions of the hypervisor host (`https://libvirt.org/formatcaps.html`).
+/// The XML that describes the hypervisor host (`https://libvirt.org/formatcaps.html`).
 package enum HostXML {
-  /// Returns the user and group that QEMU runs as, or nil if the capabilities do not name them.
-  /// They come from the base label of the `dac` security model, such as `+64055:+109`.
+  /// Returns the account that QEMU runs as, from the `dac` base label, such as `+64055:+109`.
   package static func emulator(in capabilities: String) -> HostFacts.Account? {
     let models = XMLTree(capabilities, root: "capabilities")?.first("host")?.elements("secmodel")
     let model = models?.first { $0.first("model")?.text == "dac" }
@@ -16,7 +15,6 @@ package enum HostXML {
     return HostFacts.Account(user: user, group: group)
   }
 
-  /// Returns the host's security module (AppArmor or SELinux), or nil if it has neither.
   package static func confinement(in capabilities: String) -> HostFacts.Confinement? {
     let models = XMLTree(capabilities, root: "capabilities")?.first("host")?.elements("secmodel")
     return models?.compactMap { HostFacts.Confinement(rawValue: $0.first("model")?.text ?? "") }

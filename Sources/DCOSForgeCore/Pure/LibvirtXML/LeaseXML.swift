@@ -1,22 +1,19 @@
 package import ForgeModel
 import FoundationXML
 
-/// Renders and parses the XML of a lease, which is the cluster's lock in the form of a minimal
-/// domain whose metadata names the holder.
+/// The XML of a lease: a minimal domain whose metadata names the holder.
 package enum LeaseXML {
   package static let namespace = "urn:dcosforge:lease:1"
   package static let prefix = "dcosforge"
 
-  /// A combination of domain type, OS type and architecture that a hypervisor accepts. An example
-  /// is `qemu`, `hvm` and `x86_64`.
+  /// A guest type that a hypervisor accepts, such as `qemu`, `hvm` and `x86_64`.
   package struct Machine: Hashable, Sendable {
     var type: String
     var system: String
     var architecture: String
 
-    /// Chooses a guest type from libvirt's capabilities XML, or returns nil if the XML lists none.
-    /// The host's own architecture is preferred, and emulation is preferred to KVM. See
-    /// `https://libvirt.org/formatcaps.html`.
+    /// Chooses a guest type from the capabilities (`https://libvirt.org/formatcaps.html`),
+    /// preferring the host's own architecture, and emulation to KVM.
     package init?(_ capabilities: String) {
       let root = XMLTree(capabilities, root: "capabilities")
       let own = root?.first("host")?.first("cpu")?.first("arch")?.text
@@ -54,8 +51,7 @@ package enum LeaseXML {
     ).rendered
   }
 
-  /// Returns the lease's metadata element without a namespace, which libvirt takes as a separate
-  /// argument.
+  /// Returns the metadata element without its namespace, which libvirt takes separately.
   package static func metadata(_ lease: Lease) -> String { element(lease, name: "lease").rendered }
 
   private static func element(_ lease: Lease, name: String) -> XMLElement {
@@ -70,10 +66,9 @@ package enum LeaseXML {
       ])
   }
 
-  /// Valid timestamps are milliseconds since 1970-01-01 00:00 UTC, up to the year 9999.
+  /// The valid timestamps, in milliseconds since 1970, up to the year 9999.
   private static let milliseconds: ClosedRange<Int64> = 0...253_402_300_799_999
 
-  /// Parses a domain's metadata element, and returns nil if the element is not a valid lease.
   package static func lease(in metadata: String, uuid: String) -> Lease? {
     guard let root = XMLTree(metadata), root.localName == "lease",
       let cluster = root["cluster"], let user = root["user"], let host = root["host"],

@@ -1,7 +1,7 @@
 package import ForgeModel
 package import FoundationXML
 
-/// Renders and parses the XML of libvirt networks (`https://libvirt.org/formatnetwork.html`).
+/// The XML of libvirt networks (`https://libvirt.org/formatnetwork.html`).
 package enum NetworkXML {
   /// Returns the XML of a network whose DHCP and DNS servers have static entries for the nodes.
   /// DHCP serves no other hosts. Names and the bridge's MAC address are derived from the
@@ -39,8 +39,7 @@ package enum NetworkXML {
     ).rendered
   }
 
-  /// Returns the name of a domain's temporary network, which is also the name of that network's
-  /// bridge.
+  /// Returns the name of a domain's temporary network, and of that network's bridge.
   package static func temporaryNetworkName(domain uuid: String) -> String { "dcr" + uuid.prefix(8) }
 
   /// Returns the XML of a temporary network without addresses, which one domain joins briefly to be
@@ -69,16 +68,15 @@ package enum NetworkXML {
       ])
   }
 
-  /// The settings that dcosforge parses from a network's XML.
   package struct Content: Hashable, Sendable {
-    /// This is the network's forwarding mode, or nil if it is one that dcosforge never creates.
+    /// The forwarding mode, or nil if it is one that dcosforge never creates.
     package var mode: NetworkSpec.Mode?
-    /// The gateway is the hypervisor host's own address on the network.
+    /// The hypervisor host's own address on the network.
     package var gateway: IPv4Address?
     package var bridge: String?
     package var cidr: IPv4Network?
     package var otherRanges: [IPv4Network] = []
-    /// This lists only the static DHCP entries that have a name, a MAC address and an IPv4 address.
+    /// The static DHCP entries that have a name, a MAC address and an IPv4 address.
     package var hosts: [NetworkDefinition.Host] = []
     package var dns: [DNSEntry] = []
 
@@ -86,11 +84,10 @@ package enum NetworkXML {
   }
 
   package struct DNSEntry: Hashable, Sendable {
-    /// The address is kept as text, because a network that dcosforge does not manage may use IPv6.
+    /// The address as text, because a network that dcosforge does not manage may use IPv6.
     var address: String
     var names: [String]
 
-    /// Creates the entry that ``NetworkXML/render(_:)`` writes for a node.
     package init(_ host: NetworkDefinition.Host, domain: String) {
       address = host.address.description
       names = [host.name.description, "\(host.name).\(domain)"]
@@ -112,7 +109,6 @@ package enum NetworkXML {
     }
   }
 
-  /// Parses libvirt's XML dump, and returns nil if the XML does not describe a network.
   package static func read(_ xml: String) -> Content? {
     guard let root = XMLTree(xml, root: "network") else { return nil }
     var content = Content()

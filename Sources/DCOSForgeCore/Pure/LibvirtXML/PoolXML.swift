@@ -1,7 +1,7 @@
 package import ForgeModel
 import FoundationXML
 
-/// Renders and parses the XML of storage pools (`https://libvirt.org/formatstorage.html`).
+/// The XML of storage pools (`https://libvirt.org/formatstorage.html`).
 package enum PoolXML {
   /// Returns the XML of a directory pool that every user may traverse, but only root may list.
   package static func render(_ pool: PoolDefinition) -> String {
@@ -20,7 +20,6 @@ package enum PoolXML {
     ).rendered
   }
 
-  /// Returns the pool's directory, or nil if the XML names none.
   package static func path(in xml: String) -> String? {
     XMLTree(xml, root: "pool")?.first("target")?.first("path")?.text
   }

@@ -1,14 +1,13 @@
 import FoundationXML
 
-/// Renders and parses the XML of snapshots (`https://libvirt.org/formatsnapshot.html`).
+/// The XML of snapshots (`https://libvirt.org/formatsnapshot.html`).
 package enum SnapshotXML {
   /// Returns the XML of an internal snapshot of all writable disks.
   package static func render(_ name: String) -> String {
     XMLElement("domainsnapshot", [:], [XMLElement("name", text: name)]).rendered
   }
 
-  /// Returns the snapshot's creation time in seconds since 1970-01-01 00:00 UTC, or 0 if the XML
-  /// has no valid time.
+  /// Returns the creation time in seconds since 1970, or 0 if the XML has no valid one.
   package static func made(in xml: String) -> Int64 {
     let time = XMLTree(xml, root: "domainsnapshot")?.first("creationTime")?.text
     return time.flatMap { Int64($0) }.flatMap { times.contains($0) ? $0 : nil } ?? 0
@@ -19,6 +18,6 @@ package enum SnapshotXML {
       .compactMap(DomainXML.path)
   }
 
-  /// Valid timestamps are seconds since 1970-01-01 00:00 UTC, up to the year 9999.
+  /// The valid timestamps, in seconds since 1970, up to the year 9999.
   static let times: ClosedRange<Int64> = 0...253_402_300_799
 }

@@ -1,9 +1,9 @@
 package import ForgeModel
 import FoundationXML
 
-/// Renders and parses the XML of volumes (`https://libvirt.org/formatstorage.html`).
+/// The XML of volumes (`https://libvirt.org/formatstorage.html`).
 package enum VolumeXML {
-  /// The backing file of a qcow2 overlay, given by its path on the hypervisor host and its format.
+  /// The backing file of a qcow2 overlay, on the hypervisor host.
   package struct Backing: Hashable, Sendable {
     var path: String
     var format: String

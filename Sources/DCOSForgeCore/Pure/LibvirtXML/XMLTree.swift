@@ -4,10 +4,10 @@ import FoundationXML
 /// An immutable XML element, parsed from libvirt's output. It uses the streaming parser because
 /// `XMLDocument` crashes on some malformed documents, and leaks the memory of well-formed ones.
 package struct XMLTree: Hashable, Sendable {
-  /// The name includes the namespace prefix, if there is one.
+  /// The name, including any namespace prefix.
   private(set) var name: String
   private(set) var attributes: [String: String]
-  /// This is the element's own text, without the text of its child elements.
+  /// The element's own text, without that of its children.
   package private(set) var text = ""
   private var children: [XMLTree] = []
 
@@ -16,7 +16,6 @@ package struct XMLTree: Hashable, Sendable {
     self.attributes = attributes
   }
 
-  /// Parses a document's root element, or returns nil if the document is truncated or malformed.
   init?(_ document: String) {
     let parser = XMLParser(data: Data(document.utf8))
     let builder = Builder()
@@ -25,8 +24,6 @@ package struct XMLTree: Hashable, Sendable {
     self = root
   }
 
-  /// Parses a document's root element, or returns nil if the document is invalid or the root has
-  /// another name.
   package init?(_ document: String, root name: String) {
     self.init(document)
     guard self.name == name else { return nil }
@@ -44,8 +41,8 @@ package struct XMLTree: Hashable, Sendable {
 
   package subscript(attribute: String) -> String? { attributes[attribute] }
 
-  /// Returns an attribute as a number, or nil if it is missing, not numeric or out of range. The
-  /// range is checked because anyone with write access to the hypervisor can store any number.
+  /// Returns an attribute as a number, if it is in the range. Anyone with write access to the
+  /// hypervisor can store any number.
   func number<Number: FixedWidthInteger>(
     _ attribute: String, in range: ClosedRange<Number>
   ) -> Number? {
@@ -79,8 +76,7 @@ package struct XMLTree: Hashable, Sendable {
     private var open: [XMLTree] = []
     private var root: XMLTree?
 
-    /// This is nil until every element has been closed, because `XMLParser` itself accepts a
-    /// truncated document.
+    /// The root once every element is closed, because `XMLParser` accepts a truncated document.
     var whole: XMLTree? { open.isEmpty ? root : nil }
 
     func parser(

@@ -1,20 +1,18 @@
 package import ForgeModel
 import FoundationEssentials
 
-/// The DC/OS configuration that is active on a node, together with dcosforge's note on that node of
-/// what the configuration was generated from.
+/// The active DC/OS configuration of a node, with dcosforge's note of what it was generated from.
 package struct ActiveConfiguration: Hashable, Sendable {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "active"
-    /// The version is spelled as in `dcos-version.json`, such as `2.3.0-dev`.
+    /// The version as `dcos-version.json` spells it, such as `2.3.0-dev`.
     package var release = ""
-    /// This is the ID of the `dcos-config` package.
+    /// The ID of the `dcos-config` package.
     package var id = ""
-    /// These are the values that the DC/OS configuration was generated from, as dcosforge recorded
-    /// them on the node. The text is empty if it recorded none.
+    /// The values from which the configuration was generated, if dcosforge recorded any.
     package var inputs = ""
-    /// This configuration ID was active when ``inputs`` was recorded. dcosforge up to commit
-    /// f3c29dd did not record it.
+    /// The ID that was active when ``inputs`` was recorded. dcosforge up to commit f3c29dd omits
+    /// it.
     package var recordedID = ""
 
     package init() {}
@@ -33,25 +31,23 @@ package struct ActiveConfiguration: Hashable, Sendable {
   }
 
   package var record = Record()
-  /// This maps a name to a file's content. The names are `config`, each detect script's name in
-  /// `/opt/mesosphere/bin`, and `generated` for the detect scripts' entries in
-  /// `expanded.config.json`.
+  /// The files by name: `config`, each detect script in `/opt/mesosphere/bin`, and `generated` for
+  /// the detect scripts' entries in `expanded.config.json`.
   package var files: [String: [UInt8]] = [:]
-  /// This maps the file name of each program from `genconf/check_bins` to its checksum.
+  /// The checksum of each program from `genconf/check_bins`, by file name.
   package var checkPrograms: [String: SHA256Sum] = [:]
-  /// This is true if `genconf/check_bins` existed. Even an empty directory changes the
-  /// configuration ID (`calculate_custom_check_bins_provided` in `gen/build_deploy/bash.py`).
+  /// Whether `genconf/check_bins` existed. Even an empty directory changes the configuration ID
+  /// (`calculate_custom_check_bins_provided` in `gen/build_deploy/bash.py`).
   package var hasCheckDirectory = false
 
-  /// DC/OS adds this file to the directory of check programs.
+  /// The file that DC/OS adds to the directory of check programs.
   private static let packageFile = "pkginfo.json"
 
   package static let checkProgramDirectory = "/opt/mesosphere/active/custom-check-bins"
-  /// A check program may have at most this many bytes, like every other file in `genconf/`.
+  /// The maximum size of a check program in bytes, as for every other file in `genconf/`.
   package static let checkProgramLimit = 16 << 20
 
-  /// The version is the first three numbers of the active release, ignoring a suffix such as
-  /// `-dev`.
+  /// The first three numbers of the release, without a suffix such as `-dev`.
   package var version: DCOSVersion? {
     let numbers = record.release.prefix { $0 != "-" }.split(separator: ".").map { String($0) }
     return DCOSVersion((numbers + ["0"]).prefix(3).joined(separator: "."))
@@ -59,8 +55,6 @@ package struct ActiveConfiguration: Hashable, Sendable {
 
   package init() {}
 
-  /// Parses the output of the script that reports a node's active DC/OS configuration. Returns nil
-  /// if the output describes none.
   init?(_ report: NodeReport) {
     guard let record = report.records(Record.kind, as: Record.self).last else { return nil }
     self.record = record
@@ -79,7 +73,7 @@ package struct ActiveConfiguration: Hashable, Sendable {
     }
   }
 
-  /// This is the output that dcosforge's script on a node would print to report this configuration.
+  /// The output with which a node reports this configuration.
   package var text: String {
     let files: [String] = files.sorted { $0.key < $1.key }.map {
       NodeReport.line(FileRecord.kind, FileRecord(name: $0.key, base64: Data($0.value)))

@@ -3,11 +3,10 @@ package import ForgeDCOS
 /// A listening socket, parsed from one line of `ss -lntup`.
 package struct ListeningSocket: Hashable, Sendable {
   package var transport: RequiredPort.Transport
-  /// The local address is kept as `ss` prints it, including any zone or brackets. `*` or `0.0.0.0`
-  /// means all addresses.
+  /// The local address as `ss` prints it, with any zone or brackets. `*` or `0.0.0.0` means all.
   package var address: String
   package var port: Int
-  /// This names the program that owns the socket, and is empty if `ss` did not report it.
+  /// The owning program, or an empty string if `ss` did not report it.
   package var program: String
 
   package init(
@@ -19,7 +18,6 @@ package struct ListeningSocket: Hashable, Sendable {
     self.program = program
   }
 
-  /// Parses the output of `ss -lntup`, skipping its header and any other line that is not a socket.
   package static func parse(_ output: String) -> [ListeningSocket] {
     ReportText.lines(output).compactMap { line in
       let words = line.split(separator: " ")

@@ -7,7 +7,6 @@ package protocol NodeNumber {
 }
 
 extension NodeNumber {
-  /// Parses a number, and returns nil if the text is not numeric or is out of range.
   package static func read(_ text: some StringProtocol) -> Value? {
     Value(String(text)).flatMap { range.contains($0) ? $0 : nil }
   }
@@ -27,8 +26,7 @@ package enum NodeNumbers {
   package enum Milliseconds: NodeNumber { package static let range = 0...86_400_000 }
   /// A duration in seconds, of at most one day.
   package enum Seconds: NodeNumber { package static let range = 0.0...86_400 }
-  /// A clock's estimated error in milliseconds, of at most one day. Linux itself caps the estimate
-  /// at 16 s.
+  /// A clock's estimated error in milliseconds, up to one day. Linux caps the estimate at 16 s.
   package enum ClockError: NodeNumber { package static let range = 0.0...86_400_000 }
   /// A timestamp in seconds since 1970-01-01 00:00 UTC, up to the year 9999.
   package enum EpochSeconds: NodeNumber {
@@ -70,8 +68,7 @@ package struct InRange<Kind: NodeNumber>: Codable, Hashable, Sendable {
 }
 
 extension KeyedDecodingContainer {
-  /// Decodes a number, returning 0 if the key is absent and nil if the value is invalid or out of
-  /// range.
+  /// Returns 0 if the key is absent, and nil if its value is invalid or out of range.
   func number<Kind: NodeNumber>(_ kind: Kind.Type, forKey key: Key) -> Kind.Value? {
     guard contains(key) else { return 0 }
     return (try? decode(InRange<Kind>.self, forKey: key))?.wrappedValue

@@ -8,20 +8,19 @@ import FoundationEssentials
 /// `lib/prelude.sh`, and the simulation through ``line(_:_:)``.
 package struct NodeReport: Sendable {
   private struct Header: Decodable {
-    /// This says what kind of data a JSON line from a node script contains. It is optional because
-    /// throwing a decoding error for a line without it is slower than the decoding itself.
+    /// The kind of record. It is optional because throwing for a line without it is slower than the
+    /// decoding itself.
     var record: String?
   }
 
-  /// At most this many JSON lines of a node script's output are parsed, and longer output counts as
-  /// truncated. A large node prints a few hundred.
+  /// The number of JSON lines beyond which output counts as truncated. A large node prints a few
+  /// hundred.
   static let objectLimit = 20_000
 
   private let lines: [(record: String, json: Substring)]
 
-  /// Parses the result of a node script. `action` describes the task for error messages, such as
-  /// "reading facts". Throws a `step` error with the end of standard error if the script failed or
-  /// its output is truncated. The error is retryable after a signal or truncated output.
+  /// Parses a script's result, or throws a `step` error, which is retryable after a signal or
+  /// truncated output. `action` names the task in that error, as in "reading facts".
   package init(
     _ result: CommandResult, of action: String, on node: String = ""
   ) throws(ForgeError) {
@@ -55,8 +54,7 @@ package struct NodeReport: Sendable {
     self.lines = lines
   }
 
-  /// Returns a line's record kind, which dcosforge's scripts print as the first field. The rest of
-  /// the line is validated only when the record is decoded.
+  /// Returns a line's kind, which scripts print first, without validating the rest of the line.
   private static func kind(of json: Substring.UTF8View) -> String? {
     if json.elementsEqual(end.utf8.dropLast()) { return "end" }
     let start = #"{"record":""#.utf8
@@ -69,8 +67,7 @@ package struct NodeReport: Sendable {
     return try? ForeignJSON.decode(Header.self, from: Data(json)).record
   }
 
-  /// Returns the records of one kind in the order they were printed, skipping any that cannot be
-  /// decoded.
+  /// Returns the records of one kind in order, skipping any that cannot be decoded.
   package func records<Record: Decodable>(
     _ kind: String, as type: Record.Type = Record.self
   ) -> [Record] {
@@ -79,7 +76,6 @@ package struct NodeReport: Sendable {
     }
   }
 
-  /// Returns the last record of one kind, and throws a `step` error if there is none.
   package func record<Record: Decodable>(
     _ kind: String, as type: Record.Type = Record.self, of action: String, on node: String = ""
   ) throws(ForgeError) -> Record {
@@ -102,7 +98,6 @@ package struct NodeReport: Sendable {
 
   package static let end = "{\"record\":\"end\"}\n"
 
-  /// Returns the error for a script that did not exit with status 0.
   package static func failure(
     _ result: CommandResult, of action: String, on node: String = ""
   ) -> ForgeError {
@@ -118,8 +113,7 @@ package struct NodeReport: Sendable {
     }
   }
 
-  /// Returns advice if the error output shows that sudo refused to run, and an empty string
-  /// otherwise.
+  /// Returns advice if sudo refused to run, and an empty string otherwise.
   package static func sudoAdvice(_ said: String) -> String {
     if said.contains("must have a tty to run sudo") {
       return "add `Defaults:USER !requiretty` to the node's sudoers, or log in as root"
@@ -129,7 +123,6 @@ package struct NodeReport: Sendable {
     return isRefused ? "add `USER ALL=(ALL) NOPASSWD: ALL` to the node's sudoers" : ""
   }
 
-  /// Returns the last lines of a script's standard error.
   package static func tail(_ result: CommandResult, lines limit: Int = 6) -> String {
     ReportText.lines(ReportText.end(of: result.standardError)).suffix(limit)
       .map { $0.shortened(to: 300) }
@@ -138,7 +131,7 @@ package struct NodeReport: Sendable {
 }
 
 extension ForgeError {
-  /// This is the summary followed, on the same line, by the failed script's own error output.
+  /// The summary and the failed script's own error output, on one line.
   package var summaryWithCause: String {
     category == .step && !observed.isEmpty ? "\(summary): \(ReportText.oneLine(observed))" : summary
   }

@@ -1,18 +1,14 @@
 import ForgeModel
 
-/// A script for a node, assembled from variable assignments, the shared prelude, and the task's own
-/// script files.
+/// A script for a node: variable assignments, the shared prelude, and the task's own files.
 package struct NodeScript {
-  /// The value of a shell variable, either a scalar or an indexed array.
   enum Value {
     case text(String)
     case list([String])
   }
 
-  /// These shell variables are assigned in this order, before the script's own code runs.
   var variables: [(name: String, value: Value)]
-  /// These files from `Scripts` are evaluated in this order, after the helper code that all node
-  /// scripts share (the prelude).
+  /// The files from `Scripts` that run after the prelude, in order.
   var files: [[UInt8]]
   private var command: String?
 
@@ -21,15 +17,13 @@ package struct NodeScript {
     self.files = files
   }
 
-  /// Creates a script from a command line that is sent unchanged, without the shell helper code
-  /// (the prelude) that other node scripts start with.
+  /// Creates a script from a command line that is sent unchanged, without the prelude.
   init(command: String) {
     self.init(files: [])
     self.command = command
   }
 
-  /// This contains the raw command line if the script was created from one, and otherwise the
-  /// values of the script's shell variables.
+  /// The raw command line if there is one, or else the values of the variables.
   var arguments: [String] {
     command.map { [$0] }
       ?? variables.flatMap { _, value in

@@ -8,130 +8,112 @@ package import ForgeModel
 /// Each task's directory has its request, its script variables, its `Record` types (one JSON line
 /// each), and the `Report` that is parsed from them.
 package enum NodeTask: Hashable, Sendable {
-  /// Runs the operator's own command line in the login user's shell.
+  /// A run of the operator's own command line in the login user's shell.
   case shell(String)
-  /// Waits until cloud-init has finished, and prints its result.
+  /// A wait until cloud-init has finished, which prints its result.
   case awaitCloudInit
-  /// Inspects the node without changing it, and prints the state that planning needs as a
-  /// ``FactsReport``.
+  /// A read-only inspection that prints the state that planning needs as a ``FactsReport``.
   case facts(FactsRequest)
-  /// Configures the node's chrony or ntp with the time servers, and starts it.
+  /// The configuration and start of the node's chrony or ntp.
   case configureTime(TimeSettings)
-  /// Prints the synchronization state of the node's clock as a ``ClockRecord``.
+  /// A query of the clock's synchronization, which prints a ``ClockRecord``.
   case clock
-  /// Checks, installs and verifies each prerequisite of DC/OS, printing one record per
-  /// prerequisite.
+  /// The check, installation and verification of each prerequisite, with one record for each.
   case prepare(Preparation)
-  /// Runs one of the operator's scripts detached from the SSH session, unless it has already
-  /// succeeded on this node.
+  /// A detached run of one of the operator's scripts, unless it has already succeeded on the node.
   case runScript(OperatorScript)
-  /// Runs the given ip-detect script with an empty environment, as DC/OS would, and prints the
-  /// result.
+  /// A run of an ip-detect script with an empty environment, as DC/OS would run it.
   case detectIP(script: String)
-  /// Checks that these nodes respond, including to packets as large as those of DC/OS's overlay
-  /// network.
+  /// A check that the nodes respond, even to packets as large as those of DC/OS's overlay network.
   case reachPeers([IPv4Address])
-  /// Prints a file's SHA-256 as 64 digits, or nothing if the file does not exist.
+  /// A query of a file's SHA-256, which prints 64 digits, or nothing if the file does not exist.
   case checksum(path: String)
-  /// Runs `dcos_generate_config.sh` on the bootstrap node, detached from the SSH session, and waits
-  /// for it to finish.
+  /// A detached run of `dcos_generate_config.sh` on the bootstrap node, and the wait for it.
   case generate(GenerateRequest)
-  /// Starts or recreates the nginx container that serves `genconf/serve`.
+  /// The start or recreation of the nginx container that serves `genconf/serve`.
   case serve(NginxSettings)
-  /// Downloads the files that an installing node fetches first from the bootstrap URL, and prints
-  /// the results.
+  /// A download of the files that an installing node fetches first from the bootstrap URL.
   case fetchServed(url: String)
-  /// Runs DC/OS's own preflight for the role, and dcosforge's checks of ports and paths.
+  /// DC/OS's own preflight for the role, and dcosforge's checks of ports and paths.
   case preflight(Installation)
-  /// Unpacks the DC/OS packages that the bootstrap node serves next to `/opt/mesosphere`, ahead of
-  /// the installation, and prints a ``StageReport``. The configuration packages are not unpacked.
+  /// The unpacking of the served packages next to `/opt/mesosphere` ahead of the installation,
+  /// without the configuration packages. It prints a ``StageReport``.
   case stagePackages(url: String)
-  /// Runs `dcos_install.sh` and waits for it to finish. It runs detached, so that a lost connection
-  /// does not interrupt it.
+  /// A run of `dcos_install.sh`, detached to survive a lost connection, and the wait for it.
   case install(Installation)
-  /// Downloads the packages for an upgrade without affecting the running services.
+  /// A download of the packages for an upgrade, which does not affect the running services.
   case fetchPackages(Upgrade)
-  /// Switches DC/OS to the new packages, or finishes an interrupted switch, which restarts all
-  /// DC/OS units. It runs detached, like ``install(_:)``.
+  /// A switch to the new packages, or the end of an interrupted one, which restarts all DC/OS
+  /// units. It runs detached, like ``install(_:)``.
   case upgrade(Upgrade)
-  /// Archives the node's settings, and optionally a master's data, into a file on the node.
+  /// The archiving of the node's settings, and optionally a master's data, in a file on the node.
   case backUp(BackupRequest)
-  /// Performs one phase of restoring a backup on a node.
+  /// One phase of restoring a backup.
   case restore(RestoreRequest)
-  /// Formats blank data disks, mounts them, and grows every file system to its disk.
+  /// The formatting and mounting of blank data disks, and the growth of every file system.
   case setUpDisks(DiskSetup)
-  /// Steps the clock to match its time source. A clock without a source is set to the given time,
-  /// in seconds since 1970.
+  /// A step of the clock to its source or, without one, to the given seconds since 1970.
   case stepClock(to: Int64?)
-  /// Starts the given services, without waiting for them.
+  /// A start of the given services, without waiting for them.
   case rerunUnits([String])
-  /// Inspects or repairs a master's ZooKeeper files.
+  /// An inspection or repair of a master's ZooKeeper files.
   case repairZooKeeper(ZooKeeperRepair)
-  /// Repairs the state that Mesos stores on the node's disk.
+  /// A repair of the state that Mesos stores on the node's disk.
   case repairMesos(MesosRepair)
-  /// Changes an agent's attributes, and prints a ``MaintenanceReport``.
+  /// A change of an agent's attributes, which prints a ``MaintenanceReport``.
   case setAttributes(AttributeRequest)
-  /// Prints what the node knows about its cluster as a ``NodeDescription``, without changing the
-  /// node.
+  /// A read-only query of what the node knows about its cluster, as a ``NodeDescription``.
   case describe
-  /// Lists or archives DC/OS's packages without changing the node.
+  /// A listing or archive of DC/OS's packages, which does not change the node.
   case readPackages(PackageRequest)
-  /// Marks a node of an imported cluster as managed by dcosforge, and records the inputs of its
-  /// DC/OS configuration. The output is parsed as an ``AuthorizeReport``.
+  /// A claim on a node of an imported cluster, which also records the inputs of its DC/OS
+  /// configuration. It prints an ``AuthorizeReport``.
   case claim(Adoption)
-  /// Reads or changes the lease that a master of an imported cluster stores to keep concurrent
-  /// dcosforge runs out, and prints that lease.
+  /// A query or change of the lease that a master of an imported cluster stores.
   case lease(LeaseRequest)
-  /// Compares the DC/OS configuration that this master runs with the one served by a bootstrap node
-  /// that dcosforge does not manage.
+  /// A comparison of the master's configuration with that on an unmanaged bootstrap node.
   case inspectServed(url: String)
-  /// Reads ZooKeeper and Exhibitor as this master sees them.
+  /// A query of ZooKeeper and Exhibitor as this master sees them.
   case readQuorum(masters: [IPv4Address])
-  /// Lists the agents known to the Mesos leader, which is found through the master at this address.
-  /// If an agent ID is given, the response contains only that agent, however large the cluster is.
+  /// A query of the Mesos leader's agents, through the master at this address. With an agent ID,
+  /// the response contains only that agent, however large the cluster is.
   case listAgents(at: IPv4Address, only: String? = nil)
-  /// Reads the state of this node and of every DC/OS component on it.
+  /// A query of the state of the node and of every DC/OS component on it.
   case readHealth(HealthRequest)
-  /// Reads or follows systemd journals, and prints the journal's own JSON objects.
+  /// A query of systemd journals, which may follow them and prints their own JSON objects.
   case readLogs(LogRequest)
-  /// Collects diagnostic information that may explain a failure, without changing the node.
+  /// A read-only collection of information that may explain a failure.
   case collectEvidence(EvidenceRequest)
-  /// Sends an operator API call to the Mesos leader, which is found through the master at this
-  /// address.
+  /// An operator API call to the Mesos leader, through the master at this address.
   case callMesos(OperatorCall, at: IPv4Address)
-  /// Creates, lists or deletes dcosforge's small test apps through this master's Marathon, and
-  /// prints a ``TrialReport``.
+  /// A request to Marathon to create, list or delete trial apps, which prints a ``TrialReport``.
   case trial(TrialRequest)
-  /// Makes Marathon forget these instances, if any, and their persistent volumes, and prints those
-  /// that remain as a ``ResidentsReport``.
+  /// A request to Marathon to forget these instances, if any, and their persistent volumes. It
+  /// prints those that remain as a ``ResidentsReport``.
   case releaseInstances([ResidentInstance], at: IPv4Address)
-  /// Queries the cluster's HTTP APIs through this node's own address.
+  /// A query of the cluster's HTTP APIs through this node's own address.
   case ask(ClusterQuery, at: IPv4Address)
-  /// Turns the node's disk into a template for other VMs by removing its machine-specific identity,
-  /// and powers the VM off. It refuses to run on a node that has DC/OS.
+  /// The removal of the machine's identity, which makes its disk a template for other VMs and
+  /// powers the VM off. It refuses to run on a node that has DC/OS.
   case seal
-  /// Authorizes a public key, given as a line of `authorized_keys`, to log in to the account. A
-  /// claim names the cluster and node that a machine belongs to. If one is given, the task refuses
-  /// a machine that already has a different claim.
+  /// The authorization of a key, given as a line of `authorized_keys`, for the account. With a
+  /// claim, which names a cluster and node, it refuses a machine that has a different one.
   case authorize(key: String, account: String, claim: String? = nil)
-  /// Applies the edit, if any, to the account's `authorized_keys`, and prints a ``KeysReport``.
+  /// An edit, if any, of the account's `authorized_keys`, which prints a ``KeysReport``.
   case setKeys(account: String, KeyEdit?)
-  /// Changes a VM's resolvers, both immediately and for later boots, and prints a
-  /// ``ResolversReport``.
+  /// An immediate and permanent change of a VM's resolvers, which prints a ``ResolversReport``.
   case setResolvers([IPv4Address])
 }
 
 extension NodeTask {
-  /// This output limit applies to tasks that report on a single node, and so print at most a few
-  /// hundred records and file excerpts.
+  /// The limit for reports on one node, which have at most a few hundred records and excerpts.
   private static let smallOutputLimit = 1 << 20
-  /// This output limit applies to tasks that relay other programs' output, or whose output grows
-  /// with the cluster. Each agent takes 3 to 5 KiB in a Mesos response. Parsing this much output
-  /// needs less than 100 MiB of memory.
+  /// The limit for tasks that relay other programs' output, or whose output grows with the cluster.
+  /// Each agent takes 3 to 5 KiB in a Mesos response. Parsing this much needs less than 100 MiB of
+  /// memory.
   private static let largeOutputLimit = 8 << 20
 
-  /// The task may print at most this many bytes on both streams together, and is terminated if it
-  /// prints more.
+  /// The number of bytes on both streams together beyond which the task is terminated.
   package var outputLimit: Int {
     switch self {
     case .ask(.workloads, _): Workloads.byteLimit / 3 * 4 + Self.smallOutputLimit
@@ -152,13 +134,11 @@ extension NodeTask {
     }
   }
 
-  /// This is the text that is sent to the node. For ``shell(_:)``, it is the operator's command
-  /// line for the login user's shell. Otherwise it is a complete bash script that must run as root
-  /// with empty standard input. These scripts are idempotent and print JSON lines (``NodeReport``).
+  /// The text to send to the node. Except for ``shell(_:)``, it is a complete bash script that must
+  /// run as root with empty standard input, and prints a ``NodeReport``.
   package var script: String { nodeScript.text }
 
-  /// These are the run-time values that go into the task's shell script, without the fixed script
-  /// text that is compiled into dcosforge.
+  /// The run-time values that go into the script, without its fixed text.
   package var arguments: [String] { nodeScript.arguments }
 
   private var nodeScript: NodeScript {

@@ -4,11 +4,11 @@ import FoundationEssentials
 
 /// Helpers for parsing and shortening the output of command-line tools.
 package enum ReportText {
-  /// At most this many lines of one output are parsed. The longest outputs, which are logs, stay
-  /// below the limit: `journalctl` uses at least 400 bytes per line of its 4 MiB, and only 20,000
-  /// lines are requested from a container.
+  /// The maximum number of lines to parse. Logs, the longest outputs, stay below it: `journalctl`
+  /// uses at least 400 bytes per line of its 4 MiB, and only 20,000 lines are requested from a
+  /// container.
   package static let lineLimit = 50_000
-  /// Only this many bytes at the end of a text are searched for its last lines.
+  /// The number of bytes at the end of a text that are searched for its last lines.
   static let tailLimit = 64 << 10
 
   /// Returns the nonempty lines, up to ``lineLimit``.
@@ -16,7 +16,6 @@ package enum ReportText {
     Array(text.split(maxSplits: lineLimit, whereSeparator: \.isNewline).prefix(lineLimit))
   }
 
-  /// Returns the last ``tailLimit`` bytes of the text.
   static func end(of text: String) -> String {
     String(decoding: text.utf8.suffix(tailLimit), as: UTF8.self)
   }
@@ -36,12 +35,10 @@ package enum ReportText {
       .map { String($0).cleaned }.first { !$0.isEmpty }
   }
 
-  /// Joins the last lines of an error into one line, for use in a table or list.
   static func oneLine(_ text: String) -> String {
     lines(tail(text, lines: 3)).joined(separator: "; ")
   }
 
-  /// Decodes a value from JSON, and returns nil if decoding fails.
   package static func decode<Value: Decodable>(
     _ type: Value.Type, from text: String, valueLimit: Int? = nil
   ) -> Value? {
@@ -49,7 +46,7 @@ package enum ReportText {
       type, from: Data(text.utf8), valueLimit: valueLimit ?? ForeignJSON.valueLimit)
   }
 
-  /// Decodes a JSON document of at most 64 MB, and returns nil if decoding fails.
+  /// Decodes a JSON document of at most 64 MB.
   static func decodeLarge<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]?) -> Value? {
     try? ForeignJSON.decode(type, from: Data(bytes ?? []), valueLimit: ForeignJSON.largeValueLimit)
   }

@@ -1,22 +1,17 @@
 package import ForgeModel
 
 extension ShellCommand {
-  /// Only this many bytes of a script's first line are examined.
+  /// The number of bytes of a script's first line that are examined.
   private static let firstLineLimit = 4096
-  /// The space that a directory must have beyond the script, for the script's own temporary files,
-  /// in bytes.
+  /// The bytes that a directory must have free beyond the script, for its temporary files.
   private static let spareSpace = 1 << 20
 
-  /// Returns a command line that reads a script from standard input and runs it with the given
-  /// arguments.
+  /// Returns a command line that reads a script from standard input and runs it. If `hasInput` is
+  /// true, the rest of standard input becomes the script's input.
   ///
-  /// If `hasInput` is true, the rest of standard input becomes the script's input.
-  ///
-  /// The `#!` line names the interpreter and at most one argument, as the kernel reads it, and the
-  /// default is `sh`. The node deletes its temporary copy as soon as it is open, so nothing is left
-  /// behind and `/tmp` may be mounted noexec. If that is full, a directory in memory takes its
-  /// place, also as the script's `TMPDIR`; only root can write to `/run`. Throws a `configuration`
-  /// error if the content is not a usable script.
+  /// The node deletes its temporary copy as soon as it is open, so nothing is left behind and
+  /// `/tmp` may be mounted noexec. If that is full, a directory in memory takes its place, also as
+  /// the script's `TMPDIR`; only root can write to `/run`.
   package static func running(
     script: [UInt8], named name: String, _ arguments: [String], hasInput: Bool
   ) throws(ForgeError) -> String {
@@ -56,8 +51,7 @@ extension ShellCommand {
       """
   }
 
-  /// Splits a `#!` line into the interpreter and a single argument that contains the rest of the
-  /// line.
+  /// Splits a `#!` line as the kernel does, into the interpreter and at most one argument.
   private static func words(of line: String) -> [String] {
     let words = line.split { $0 == " " || $0 == "\t" }
     guard let first = words.first, let last = words.last, words.count > 1 else {

@@ -1,9 +1,8 @@
 package import ForgeModel
 
-/// Builds command lines for a POSIX shell.
+/// Command lines for a POSIX shell.
 package enum ShellCommand {
-  /// Quotes one argument so that a POSIX shell takes it literally. Throws an `internalFault` error
-  /// if the text contains a NUL, which no argument can contain.
+  /// Quotes an argument so that the shell takes it literally.
   package static func quoted(_ word: String) throws(ForgeError) -> String {
     guard !word.utf8.contains(0) else {
       throw ForgeError(
@@ -19,9 +18,8 @@ package enum ShellCommand {
     return line.joined(separator: " ")
   }
 
-  /// Converts the operator's arguments to a command line. A single argument is passed to the node's
-  /// shell unquoted, so variables, pipes and globs work. Multiple arguments are each quoted and
-  /// taken literally.
+  /// Converts the operator's arguments to a command line. A single one stays unquoted, so that
+  /// variables, pipes and globs work.
   package static func commandLine(_ words: [String]) throws(ForgeError) -> String {
     if let only = words.first, words.count == 1 { return only }
     return try line(words)

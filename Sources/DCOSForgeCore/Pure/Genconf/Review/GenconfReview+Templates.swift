@@ -2,8 +2,8 @@ import ForgeDCOS
 import ForgeModel
 import ForgeSupport
 
-/// These checks find values that break the files into which DC/OS inserts them without escaping.
-/// The sources are gen/dcos-config.yaml, gen/dcos-services.yaml and gen/build_deploy/bash.py of
+/// Checks for values that break the files into which DC/OS inserts them without escaping. The
+/// sources are gen/dcos-config.yaml, gen/dcos-services.yaml and gen/build_deploy/bash.py of
 /// dcos/dcos.
 extension GenconfReview {
   /// Reports values that pass DC/OS's validation but break the rendering of its templates.
@@ -36,13 +36,13 @@ extension GenconfReview {
     return findings
   }
 
-  /// DC/OS parses or encodes these parameters before it inserts them into a template.
+  /// The parameters that DC/OS parses or encodes before it inserts them into a template.
   private static let reencodedParameters: Set<String> = [
     "superuser_service_account_public_key", "rexray_config", "custom_checks", "check_config",
     "no_proxy", "agent_list", "public_agent_list",
   ]
 
-  /// Returns true if the value is an inline detect script written as a quoted YAML scalar. DC/OS
+  /// Returns whether the value is an inline detect script written as a quoted YAML scalar. DC/OS
   /// inserts it after `content: `, where a quoted scalar may span lines.
   private func isScalar(_ text: String, of name: String) -> Bool {
     guard DetectScripts.parameters.contains(where: { $0.text == name }),
@@ -66,8 +66,7 @@ extension GenconfReview {
     "ui_banner_image_path",
   ]
 
-  /// Lists the kinds of file into which DC/OS inserts parameters, with the characters that are
-  /// special in each.
+  /// The kinds of file into which DC/OS inserts parameters, with the special characters of each.
   private static let contexts: [(place: String, characters: String, parameters: [String])] = [
     (
       "between quotes in a JSON file", "\"\\\t",
@@ -95,7 +94,7 @@ extension GenconfReview {
     ("between quotes in nginx's configuration", "\"$", ["adminrouter_x_frame_options"]),
   ]
 
-  /// DC/OS inserts these parameters verbatim as JSON values in ui-config.json.
+  /// The parameters that DC/OS inserts verbatim as JSON values in ui-config.json.
   private static let json = [
     "ui_banner", "ui_banner_header_title", "ui_banner_header_content", "ui_banner_footer_content",
     "ui_banner_image_path", "ui_banner_dismissible", "intercom_enabled", "ui_update_enabled",
@@ -134,7 +133,6 @@ extension GenconfReview {
     return findings.compactMap(\.self)
   }
 
-  /// Reports problems in the text of the detect scripts, such as ip-detect.
   func scripts() -> [GenconfFinding] {
     DetectScripts(given: given).paths.flatMap { parameter, path -> [GenconfFinding] in
       guard let bytes = contents.text(at: path),

@@ -4,28 +4,26 @@ import ForgeModel
 import ForgeRedaction
 import ForgeSupport
 
-/// Finds problems in a configuration that DC/OS's own validation accepts. The checks are based on
-/// how the units and programs in `dcos/dcos` use the values. They never change DC/OS's predicted
-/// verdict.
+/// A search for problems in a configuration that DC/OS's own validation accepts. The checks are
+/// based on how the units and programs in `dcos/dcos` use the values. They never change DC/OS's
+/// predicted verdict.
 struct GenconfReview {
   let version: DCOSVersion
-  /// This is the DC/OS version that the nodes run before an upgrade.
+  /// The DC/OS version that the nodes run before an upgrade.
   let installed: DCOSVersion?
   let document: PythonYAML.Document
-  /// Maps each parameter that the file sets to its value as a string.
+  /// The values that the file sets, by parameter.
   let given: [String: String]
-  /// Maps each parameter that DC/OS resolved to its value. It is empty if the installer would
-  /// crash.
+  /// The values that DC/OS resolved, by parameter. Empty if the installer would crash.
   let values: [String: String]
-  /// DC/OS's own validation already reports errors for these parameters.
+  /// The parameters for which DC/OS's own validation already reports errors.
   let reported: Set<String>
   let contents: GenconfContents
   let cluster: ClusterSpec?
   let causes: GenconfCauses
-  /// This is true if the rules of DC/OS's SSH installer apply.
+  /// Whether the rules of DC/OS's SSH installer apply.
   let isSSH: Bool
 
-  /// At most this many findings with the same ID are shown, and the rest are only counted.
   static let maximumFindingsPerID = 100
 
   func findings() -> [GenconfFinding] {
@@ -48,7 +46,6 @@ struct GenconfReview {
       }
   }
 
-  /// Creates a finding located at a parameter, or at one item of its list.
   func finding(
     _ id: String, _ parameter: String, item: String? = nil, error: Bool = false,
     _ message: String, _ fix: String = ""
@@ -59,13 +56,13 @@ struct GenconfReview {
         ?? document.place(of: parameter), message: message, fix: fix, source: .dcosforge)
   }
 
-  /// Returns the items of a list parameter, or an empty list if the parameter is unset or invalid.
+  /// Returns the items of a list parameter, or none if it is unset or invalid.
   func list(_ name: String) -> [String] {
     guard !reported.contains(name), let text = values[name] ?? given[name] else { return [] }
     return (try? GenconfRule.texts(text)) ?? []
   }
 
-  /// A spelling suggestion is computed for at most this many unknown keys.
+  /// The maximum number of unknown keys that get a spelling suggestion.
   static let maximumSuggestions = 50
 
   // MARK: Keys
@@ -102,7 +99,6 @@ struct GenconfReview {
     return findings
   }
 
-  /// Returns the keys in the file that belong to DC/OS's SSH installer, in file order.
   private func installerKeys() -> [String] {
     (GenconfParameters.sshInstaller.map(\.name) + ["extra_ssh_options"])
       .filter { given[$0] != nil }.sorted { one, other in
@@ -113,7 +109,7 @@ struct GenconfReview {
       }
   }
 
-  /// Returns a single finding for all keys of DC/OS's SSH installer, because they share one cause.
+  /// Returns one finding for all keys of DC/OS's SSH installer, because they share one cause.
   private func installer(of names: [String]) -> GenconfFinding {
     let others = names.dropFirst().joined(separator: ", ")
     return finding(
@@ -129,8 +125,7 @@ struct GenconfReview {
     "dcos_overlay_network_json", "_superuser_service_account_public_key_json",
   ]
 
-  /// DC/OS's documentation lists these keys, but the open-source edition ignores them. Each maps to
-  /// the advice to show.
+  /// Advice for the keys that DC/OS documents but the open-source edition ignores.
   private static let documented: [String: String] = [
     "log_directory": "", "cosmos_config": "", "security": "enterprise only",
     "network_cni_root_dir_persist": "use mesos_cni_root_dir_persist instead",
@@ -145,8 +140,7 @@ struct GenconfReview {
     "external_certificate_validity_days": "enterprise only", "customer_key": "no longer read",
   ]
 
-  /// Maps the key names of DC/OS's web installer, last shipped in 1.10, to the equivalent
-  /// parameters.
+  /// The parameter for each key of DC/OS's web installer, last shipped in 1.10.
   private static let renamed = [
     "ip_detect_path": "ip_detect_filename", "ip_detect_public_path": "ip_detect_public_filename",
   ]
@@ -175,8 +169,7 @@ struct GenconfReview {
       near.map { "did you mean \($0)?" } ?? "remove it")
   }
 
-  /// Warns about unquoted values that YAML 1.1 reads differently from how they are written, such as
-  /// an octal number.
+  /// Warns about unquoted values that YAML 1.1 does not read as written, such as octal numbers.
   private func notationFindings() -> [GenconfFinding] {
     document.nodes.keys.sorted().compactMap { name in
       guard case .scalar(let written, .plain)? = document.nodes[name]?.content,
@@ -198,8 +191,7 @@ struct GenconfReview {
 
   // MARK: Values
 
-  /// Reports an empty AWS or Azure key that Exhibitor needs for its storage. The check is needed
-  /// because the validation of newer DC/OS versions accepts the empty value.
+  /// Reports an empty AWS or Azure key for Exhibitor, which newer DC/OS versions accept.
   private func cloud() -> [GenconfFinding] {
     let needed = [
       ("exhibitor_azure_account_key", values["exhibitor_storage_backend"] == "azure"),
@@ -231,8 +223,7 @@ struct GenconfReview {
       }
   }
 
-  /// Reports invalid values that DC/OS does not check, such as an unknown log sink or a malformed
-  /// cluster name.
+  /// Reports invalid values that DC/OS does not check, such as an unknown log sink.
   private func names() -> [GenconfFinding] {
     let isFluent = GenconfSpan.v1_13.contains(version)
     let sinks =
@@ -302,7 +293,6 @@ struct GenconfReview {
     return findings
   }
 
-  /// Warns if login uses DC/OS's default OAuth provider, which has been shut down.
   private func login() -> [GenconfFinding] {
     guard values["oauth_enabled"] == "true" else { return [] }
     let keys = ["oauth_issuer_url", "oauth_auth_redirector", "oauth_auth_host"]
@@ -325,9 +315,9 @@ struct GenconfReview {
     ]
   }
 
-  /// Warns if Docker credentials are set without `cluster_docker_credentials_enabled`, in which
-  /// case Mesos ignores them. See `MESOS_DOCKER_CONFIG` in gen/dcos-config.yaml. Credentials that
-  /// are written to /etc/mesosphere get no warning, because other programs may use them.
+  /// Warns about Docker credentials that Mesos ignores because they are not enabled
+  /// (`MESOS_DOCKER_CONFIG` in gen/dcos-config.yaml). Credentials that are written to
+  /// /etc/mesosphere get no warning, because other programs may use them.
   private func credentials() -> [GenconfFinding] {
     let name = "cluster_docker_credentials"
     guard let text = values[name], given[name] != nil, text != "{}",

@@ -1,14 +1,14 @@
 import ForgeSupport
 
-/// Represents a validation rule over several parameters, whose failure DC/OS reports under each of
-/// them. The rule applies only if all its parameters were resolved without error. The sources are
-/// the functions with several arguments in `gen/calc.py` and `ssh/validate.py`.
+/// A validation rule over several parameters, whose failure DC/OS reports under each of them. It
+/// applies only if all were resolved without error. The sources are the functions with several
+/// arguments in `gen/calc.py` and `ssh/validate.py`.
 struct GenconfCrossRule: Sendable {
   let id: String
-  /// This validation rule exists only in these DC/OS versions.
+  /// The DC/OS versions that have the rule.
   let span: GenconfSpan
   let parameters: [String]
-  /// This is true if only DC/OS's SSH installer applies the rule.
+  /// Whether only DC/OS's SSH installer applies the rule.
   let isSSH: Bool
   let check: @Sendable ([String: String]) throws(GenconfError) -> Void
 

@@ -1,7 +1,7 @@
 import ForgeModel
 
 extension GenconfRule {
-  /// Validates the value of `custom_checks` or `check_config`.
+  /// The rule for `custom_checks` and `check_config`.
   static let checks = GenconfRule(
     "cluster_checks and node_checks as documented: names without spaces; description, cmd as a "
       + "list, timeout such as 5s; every node check in prestart or poststart"
@@ -41,8 +41,7 @@ extension GenconfRule {
     }
   }
 
-  /// Validates a mapping from the names of DC/OS health checks to their definitions. The mapping
-  /// must contain at least one check.
+  /// Validates a mapping from the names of checks to their definitions.
   private static func named(_ value: PythonValue, allowsRoles: Bool) throws(GenconfError) {
     guard case .dictionary(let checks) = value, !checks.isEmpty else {
       throw .rejected("checks must be a mapping with at least one check")
@@ -83,8 +82,7 @@ extension GenconfRule {
     return !name.isEmpty && !name.unicodeScalars.contains(where: PythonText.isASCIISpace)
   }
 
-  /// Returns true for a number with an optional fraction, followed by a time unit. As in DC/OS, a
-  /// trailing newline is accepted.
+  /// Returns whether the text is a number and a time unit. DC/OS accepts a trailing newline.
   private static func isTimeout(_ text: String) -> Bool {
     var rest = text.unicodeScalars[...]
     if rest.last == "\n" { rest.removeLast() }
@@ -101,8 +99,7 @@ extension GenconfRule {
     return ["ns", "us", "\u{B5}s", "ms", "s", "m", "h"].contains(String(rest))
   }
 
-  /// Returns the names of the cluster checks and node checks in a value that has already been
-  /// validated.
+  /// Returns the names of the checks in a value that has already been validated.
   static func checkNames(_ value: String) throws(GenconfError) -> (
     cluster: Set<String>, node: Set<String>
   ) {
@@ -114,8 +111,7 @@ extension GenconfRule {
     return (names(checks["cluster_checks"]), names(checks["node_checks"]?["checks"]))
   }
 
-  /// Returns a stand-in value for `check_config` that has the names of DC/OS's built-in checks,
-  /// with dummy definitions.
+  /// Returns a stand-in for `check_config`: DC/OS's built-in checks, with dummy definitions.
   static func builtInChecks(in version: DCOSVersion, checksTime: Bool) -> String {
     var names = [
       "components_master", "components_agent", "xz", "tar", "curl", "unzip", "ip_detect_script",

@@ -2,8 +2,7 @@ import ForgeModel
 import ForgeSupport
 
 extension GenconfRule {
-  /// Returns true if `inet_pton` accepts the text as an IPv4 address. Throws `GenconfError.crash`
-  /// for a NUL character, on which DC/OS's installer crashes.
+  /// Returns whether `inet_pton` accepts the text. A NUL character crashes DC/OS's installer.
   static func isV4(_ text: String) throws(GenconfError) -> Bool {
     guard !text.unicodeScalars.contains("\0") else {
       throw .crash("an address contains a NUL character")
@@ -37,7 +36,7 @@ extension GenconfRule {
     "a list of IPv4 addresses, each with or without :port, without duplicates"
   ) { (value, _) throws(GenconfError) in try checkEndpoints(value) }
 
-  /// Validates `resolvers`. Starting with 2.2, DC/OS also rejects the addresses of dcos-net itself.
+  /// The rule for `resolvers`. Since 2.2, DC/OS also rejects the addresses of dcos-net itself.
   static let resolvers = GenconfRule(
     "a list of IPv4 addresses, each with or without :port, without duplicates; since 2.2 not "
       + "198.51.100.1 to .3"
@@ -62,7 +61,7 @@ extension GenconfRule {
     try requireIPv4Addresses(hosts)
   }
 
-  /// Returns the host of `HOST[:PORT]`, and throws if the port is invalid.
+  /// Returns the host of `HOST[:PORT]`, after validating the port.
   private static func host(of item: String) throws(GenconfError) -> String {
     let (host, port) = PythonText.lastPartition(item, at: ":")
     guard let host else { return item }
@@ -86,7 +85,6 @@ extension GenconfRule {
     }
   }
 
-  /// Validates `dns_forward_zones`.
   static let forwardZones = GenconfRule(
     "a mapping from zones to lists of IPv4 addresses, each with or without :port"
   ) { (value, _) throws(GenconfError) in
@@ -109,7 +107,7 @@ extension GenconfRule {
     }
   }
 
-  /// Requires an IPv4 network. Up to 2.0, DC/OS also accepts an IPv6 network here.
+  /// The rule for an IPv4 network. Up to 2.0, DC/OS also accepts an IPv6 network.
   static let network = GenconfRule("an IPv4 network without host bits") {
     (value, setting) throws(GenconfError) in
     try requireNetwork(.string(value), isV6: false, setting.version)

@@ -1,8 +1,8 @@
 import ForgeModel
 
-/// This extension validates `dcos_overlay_network`, whose value may be any JSON. DC/OS accesses the
-/// value without checking its types, so many malformed values crash the installer instead of
-/// producing a message. DC/OS 2.1 rewrote the validation and requires more fields.
+/// The validation of `dcos_overlay_network`, whose value may be any JSON. DC/OS does not check its
+/// types, so many malformed values crash the installer. DC/OS 2.1 rewrote the validation and
+/// requires more fields.
 extension GenconfRule {
   static let overlay = GenconfRule(
     "vtep_mac_oui, vtep_subnet, since 2.1 vtep_subnet6, and overlays with a name of at most 13 "
@@ -20,7 +20,6 @@ extension GenconfRule {
     for item in elements(of: overlays) { try check(item, in: overlay, version) }
   }
 
-  /// Validates one item of the `overlays` list.
   private static func check(_ item: PythonValue, in overlay: PythonValue, _ version: DCOSVersion)
     throws(GenconfError)
   {
@@ -46,8 +45,7 @@ extension GenconfRule {
     }
   }
 
-  /// Validates the VTEP settings. Starting with 2.1, both the IPv4 and the IPv6 VTEP subnet are
-  /// required, whichever overlays are defined.
+  /// Validates the VTEP settings. Since 2.1, both subnets are required, whatever the overlays.
   private static func checkTunnels(of overlay: PythonValue, _ version: DCOSVersion)
     throws(GenconfError)
   {
@@ -97,8 +95,7 @@ extension GenconfRule {
     }
   }
 
-  /// Emulates Python's `in` operator, which tests for a dictionary key, a list element or a
-  /// substring.
+  /// Emulates Python's `in` operator.
   private static func pythonContains(_ text: String, in value: PythonValue) throws(GenconfError)
     -> Bool
   {

@@ -1,20 +1,19 @@
 import ForgeModel
 import ForgeSupport
 
-/// Defines the validation of one DC/OS parameter, as a description and a check. The check receives
-/// the value after DC/OS has converted it to a string. The sources are the `validate_*` functions
-/// in `gen/calc.py` and the `switch` cases in `gen/dcos-config.yaml`.
+/// The validation of one DC/OS parameter, after DC/OS has converted its value to a string. The
+/// sources are the `validate_*` functions in `gen/calc.py` and the `switch` cases in
+/// `gen/dcos-config.yaml`.
 struct GenconfRule: Sendable {
-  /// This text describes the rule to the operator. It is empty if every value is accepted.
+  /// A description of the rule, which is empty if every value is accepted.
   let text: String
-  /// Contains what a parameter's check may use besides the value: the DC/OS version and the files
-  /// in `genconf/`.
+  /// The context that a check may use besides the value.
   struct Setting {
     var version: DCOSVersion
     var contents: GenconfContents
   }
 
-  /// Throws the rejection or crash that DC/OS's installer would produce for the value.
+  /// A closure that throws the rejection or crash that DC/OS's installer would produce.
   let check: @Sendable (String, Setting) throws(GenconfError) -> Void
 
   init(
@@ -25,7 +24,6 @@ struct GenconfRule: Sendable {
     self.check = check
   }
 
-  /// Accepts every value.
   static let none = GenconfRule("") { (_, _) throws(GenconfError) in }
 
   static func choice(_ values: String...) -> GenconfRule {
@@ -38,7 +36,6 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Accepts only lowercase `true` and `false`.
   static let boolean = choice("true", "false")
 
   static func integer(_ low: Int, _ high: Int? = nil) -> GenconfRule {
@@ -63,7 +60,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates Admin Router's gRPC port. DC/OS's check has no error message, so a number out of
+  /// The rule for Admin Router's gRPC port. DC/OS's check has no error message, so a number out of
   /// range crashes the installer.
   static let grpcPort = GenconfRule("a whole number from 1 to 65535") {
     (value, _) throws(GenconfError) in
@@ -75,7 +72,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates `mesos_log_retention_mb`. A non-numeric value crashes DC/OS's installer.
+  /// The rule for `mesos_log_retention_mb`.
   static let logRetention = GenconfRule("a whole number of at least 1024") {
     (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
@@ -84,7 +81,7 @@ struct GenconfRule: Sendable {
     guard number >= 1024 else { throw .rejected("must be at least 1024, but is \(number)") }
   }
 
-  /// Validates `num_masters`. A non-numeric value crashes DC/OS's installer.
+  /// The rule for `num_masters`.
   static let masterCount = GenconfRule("1, 3, 5, 7 or 9") { (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
       throw .crash("\(value.excerpt) is not a whole number")
@@ -116,7 +113,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates DC/OS's `exhibitor_bootstrap_ca_url` parameter.
+  /// The rule for `exhibitor_bootstrap_ca_url`.
   static let authorityURL = GenconfRule("empty, or https:// without a trailing slash") {
     (value, _) throws(GenconfError) in
     guard !value.isEmpty else { return }
@@ -130,7 +127,7 @@ struct GenconfRule: Sendable {
     guard !value.hasSuffix("/") else { throw .rejected("must not end in /") }
   }
 
-  /// Validates DC/OS's `exhibitor_zk_hosts` parameter, which has the form `host:port,host:port`.
+  /// The rule for `exhibitor_zk_hosts`.
   static let zooKeeperHosts = GenconfRule("does not start with zk://") {
     (value, _) throws(GenconfError) in
     guard !value.hasPrefix("zk://") else {
@@ -187,7 +184,7 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// Validates `dcos_dns_store_modes`. A value that is not valid JSON crashes DC/OS's installer.
+  /// The rule for `dcos_dns_store_modes`.
   static let storeModes = GenconfRule("a list of lww and set, each at most once, not empty") {
     (value, _) throws(GenconfError) in
     let loaded: PythonValue
@@ -202,7 +199,7 @@ struct GenconfRule: Sendable {
     guard Set(modes).count == modes.count else { throw .rejected("contains a mode twice") }
   }
 
-  /// Validates the private key of DC/OS's SSH installer, in the versions that check it.
+  /// The rule for the private key of DC/OS's SSH installer.
   static let key = GenconfRule("an unencrypted key file not accessible by group or others") {
     (value, setting) throws(GenconfError) in
     guard !GenconfSpan.uncheckedKey.contains(setting.version) else { return }
@@ -220,7 +217,6 @@ struct GenconfRule: Sendable {
 
   // MARK: Shared readers
 
-  /// Parses the value as JSON. If it is malformed, the error says that the value must be `what`.
   static func json(
     _ value: String, as what: String = "a list or a mapping"
   ) throws(GenconfError) -> PythonValue {
@@ -256,8 +252,7 @@ struct GenconfRule: Sendable {
 }
 
 extension PythonText {
-  /// Emulates Python's `float` for a text of digits in any Unicode script, with at most one decimal
-  /// point.
+  /// Emulates Python's `float` for digits of any script, with at most one decimal point.
   static func decimal(_ text: String) -> Double {
     let plain = text.unicodeScalars.map { scalar in digit(scalar).map(String.init) ?? "." }.joined()
     if plain.hasPrefix(".") { return Double("0" + plain) ?? .infinity }

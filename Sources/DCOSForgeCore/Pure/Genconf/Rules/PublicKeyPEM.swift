@@ -1,11 +1,11 @@
 import FoundationEssentials
 
-/// Recognizes an RSA public key in PEM format by checking only the structure of its DER encoding.
-/// The sources are RFC 7468 and appendix A.1.1 of RFC 8017.
+/// A recognizer of RSA public keys in PEM format, which checks only the DER structure. The sources
+/// are RFC 7468 and appendix A.1.1 of RFC 8017.
 package enum PublicKeyPEM {
   private static let begin = "-----BEGIN "
 
-  /// Returns true if the text contains a public key that OpenSSL would read as RSA.
+  /// Returns whether the text contains a public key that OpenSSL would read as RSA.
   static func isRSA(_ text: String) -> Bool {
     let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     guard let first = lines.firstIndex(where: { $0.hasPrefix(begin) }) else { return false }
@@ -22,8 +22,7 @@ package enum PublicKeyPEM {
     }
   }
 
-  /// Consumes one DER element with the given tag from the input, and returns its content. Returns
-  /// nil if the next element does not match.
+  /// Consumes the next DER element if it has the given tag, and returns its content.
   private static func element(_ tag: UInt8, _ input: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>?
   {
     var rest = input
@@ -52,7 +51,6 @@ package enum PublicKeyPEM {
     return isKey(bits)
   }
 
-  /// Returns true if the DER data is a sequence of a modulus and an exponent.
   private static func isKey(_ der: ArraySlice<UInt8>) -> Bool {
     var input = der
     guard var key = element(0x30, &input), let modulus = element(0x02, &key),

@@ -1,8 +1,8 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Finds the failures that cause the others. A DC/OS service is blocked only by what its unit needs
-/// (``DCOSUnit``), and by a fault of the machine or the network below it.
+/// A search for the failures that cause the others. A DC/OS service is blocked only by what its
+/// unit needs (``DCOSUnit``), and by a fault of the machine or the network below it.
 struct CauseFinder {
   private let nodes: [NodeHealth]
   private let masters: [NodeHealth]
@@ -11,7 +11,6 @@ struct CauseFinder {
   /// The cause of each service that no master provides.
   private var outages: [HealthComponent: HealthCause] = [:]
 
-  /// A failure, and the unit behind it if it has one.
   private struct Suspect: Equatable {
     var cause: HealthCause
     var unit: String?
@@ -38,7 +37,7 @@ struct CauseFinder {
 
   // MARK: the first cause
 
-  /// Returns the failure to mend first, or nil if nothing has failed.
+  /// Returns the failure to fix first.
   func firstCause(isDown: Bool) -> HealthCause? {
     // A fault of a hypervisor can cause any failure that the nodes report.
     if let node = masters.first(where: { $0.hostFault?.state == .fail }) {
@@ -63,8 +62,7 @@ struct CauseFinder {
     } ?? first
   }
 
-  /// Finds the cause of a lost ZooKeeper or Mesos quorum, considering only failures that keep a
-  /// master out of that quorum.
+  /// Returns the failure that keeps a master out of a lost ZooKeeper or Mesos quorum.
   private func causeOfOutage(_ store: HealthComponent) -> HealthCause? {
     let unhealthy = masters.filter { $0[store]?.state.isGood == false }
     let missing = unhealthy.filter { !$0.waitsForQuorum.contains(store) }
@@ -188,8 +186,8 @@ struct CauseFinder {
     return node.firstFailure(among: Self.network).map { Suspect(cause: $0) }
   }
 
-  /// DC/OS's own checks fail for the clock, Docker and any unit of the node, and on a master also
-  /// while another master's copy of the IAM database is away.
+  /// Returns what makes DC/OS's own checks fail. They fail for the clock, Docker and any unit of
+  /// the node, and on a master also while another master's copy of the IAM database is away.
   private func blockerOfChecks(on node: NodeHealth) -> Suspect? {
     let own = node.components.map(\.component).filter { $0 < .nodeChecks }
     let peers = node.role == .master && version.hasBouncer ? masters : []
@@ -260,9 +258,8 @@ extension NodeHealth {
     return check.units.isEmpty && own.count == 1 && component != .firewall ? own : check.units
   }
 
-  /// Returns the role of the nodes that are affected if this component fails on this node. A
-  /// master's broken connection to an agent counts as an agent failure, because only that agent is
-  /// lost.
+  /// Returns the role of the nodes that a failure of the component affects. A master's broken
+  /// connection to an agent counts as an agent failure, because only that agent is lost.
   fileprivate func tier(of component: HealthComponent) -> NodeRole {
     let affectsOnlyAgents = component == .connectivity && !isCutOffFromMaster
     return role.isAgent || affectsOnlyAgents ? .agent : role

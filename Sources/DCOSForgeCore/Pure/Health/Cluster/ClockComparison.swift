@@ -2,23 +2,22 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Compares a node's clock with the other nodes, with its time source and with the workstation.
+/// A comparison of a node's clock with the other nodes, its time source and the workstation.
 package struct ClockComparison {
-  /// A clock may differ from the others by at most this much. The limit is well above DC/OS's own
-  /// limit of 100 ms, so a reported offset is certain to be a problem.
+  /// The tolerance between clocks. It is well above DC/OS's own limit of 100 ms, so a reported
+  /// offset is certain to be a problem.
   private static let limitMilliseconds: Int64 = 1000
 
-  /// The nodes may differ from the workstation by at most this much. The limit is generous because
-  /// the workstation's clock may be inexact.
+  /// The tolerance toward the workstation, which is generous because its clock may be inexact.
   private static let workstationLimitMilliseconds: Int64 = 60_000
 
   private let reference: ClosedRange<Int64>?
-  /// This is the minimum number of milliseconds by which the median node is ahead of the
-  /// workstation, or behind it if negative. It is nil if the offset is within the limit.
+  /// The minimum lead of the median node over the workstation in milliseconds, negative if it is
+  /// behind, or nil if that is within the limit.
   let offsetFromWorkstation: Int64?
 
-  /// Uses the median of the nodes' clock offsets as the reference time, provided that there are at
-  /// least three. A clock that chronyd reports as wrong is excluded from the median.
+  /// Takes the median of at least three clocks as the reference, omitting any that chronyd reports
+  /// as wrong.
   init(_ observations: [NodeObservation]) {
     let offsets = observations.filter { Self.lag(of: try? $0.reading.get().clock) == nil }
       .compactMap(\.clockOffset)
@@ -31,8 +30,7 @@ package struct ClockComparison {
     offsetFromWorkstation = abs(certain) > Self.workstationLimitMilliseconds ? certain : nil
   }
 
-  /// Evaluates one node's clock. `offset` bounds the milliseconds by which the node is ahead of the
-  /// workstation.
+  /// Evaluates a clock. `offset` bounds its lead over the workstation, in milliseconds.
   func observation(of reading: HealthReport, offset: ClosedRange<Int64>?) -> Observation {
     if let clock = reading.clock, let lag = Self.lag(of: clock) {
       return .fail("\(Self.text(-lag)) its time source: \(clock.source)", .clockOffset)
@@ -58,8 +56,7 @@ package struct ClockComparison {
       : .fail("not synchronized" + details, .clockUnsynchronised)
   }
 
-  /// Returns the milliseconds by which chronyd reports the clock behind its source, or nil if that
-  /// is within the limit.
+  /// Returns the lag that chronyd reports, in milliseconds, or nil if it is within the limit.
   private static func lag(of clock: ClockRecord?) -> Int64? {
     guard let clock, !clock.isGood, let seconds = clock.lagSeconds else { return nil }
     let lag = Int64(seconds * 1000)
@@ -72,8 +69,8 @@ package struct ClockComparison {
     return size + (milliseconds > 0 ? " ahead of" : " behind")
   }
 
-  /// Returns the minimum number of milliseconds by which a clock is ahead of the other nodes, or
-  /// behind them if negative. Returns nil if the offset is within the limit or unknown.
+  /// Returns a clock's minimum lead over the other nodes in milliseconds, negative if it is behind,
+  /// or nil if that is within the limit or unknown.
   private func error(of offset: ClosedRange<Int64>?) -> Int64? {
     guard let offset, let reference else { return nil }
     let ahead = offset.lowerBound - reference.upperBound

@@ -3,19 +3,18 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Summarizes the health of the whole cluster.
+/// The health of the whole cluster.
 package struct ClusterHealth: Hashable, Sendable {
   package enum Verdict: String, Sendable {
-    /// Every health check of every node has passed or is ignored.
+    /// A cluster in which every check has passed or is ignored.
     case healthy
-    /// ZooKeeper and Mesos work, but another component has failed or could not be checked.
+    /// A cluster whose ZooKeeper and Mesos work, but with a failed or unchecked component.
     case degraded
-    /// ZooKeeper or Mesos has no quorum or no leader.
+    /// A cluster whose ZooKeeper or Mesos has no quorum or no leader.
     case down
-    /// Too few masters responded to tell whether ZooKeeper and Mesos work.
+    /// A cluster with too few responding masters to tell whether ZooKeeper and Mesos work.
     case unknown
 
-    /// The exit code of `status`.
     package var exitStatus: ExitStatus {
       switch self {
       case .healthy: .success
@@ -27,35 +26,27 @@ package struct ClusterHealth: Hashable, Sendable {
   }
 
   package var verdict: Verdict
-  /// Masters come first, then agents, then the bootstrap node, each in the order of the cluster
-  /// file.
+  /// The masters, the agents and then the bootstrap node, each in the order of the cluster file.
   package var nodes: [NodeHealth]
-  /// This is the failure to investigate first, or nil if nothing failed.
+  /// The failure to investigate first.
   package var firstCause: HealthCause?
-  /// Describes what would happen if one hypervisor failed. It is nil unless the cluster has several
-  /// hypervisors and all of them responded.
+  /// The effect of losing one hypervisor, or nil unless there are several and all responded.
   package var survival: String?
-  /// Describes the sample of node-to-node connections that was probed. It is nil if all connections
-  /// were probed.
+  /// A description of the sample of connections that was probed, or nil if all were.
   package var sampling: String?
-  /// Lists changes that were made outside dcosforge and are not reflected in the configuration
-  /// files. Only `status` fills this in.
+  /// The outside changes that the configuration files do not reflect. Only `status` sets them.
   package var drift: [Drift] = []
-  /// Lists the addresses of agents that are registered with Mesos but missing from the cluster
-  /// file. Only `status` fills this in.
+  /// The addresses of registered agents that the cluster file lacks. Only `status` sets them.
   package var unlistedAgents: [String] = []
-  /// Explains why the nodes' health checks cannot give meaningful results, for example because the
-  /// cluster has no VMs or was created with other SSH keys.
+  /// The reason why the checks are meaningless, such as a cluster with no VMs or other SSH keys.
   package var obstacle: ForgeError?
-  /// This is the dcosforge run that currently holds the cluster's lock. The holder is looked up
-  /// only if the cluster is unhealthy.
+  /// The run that holds the cluster's lock. It is looked up only if the cluster is unhealthy.
   package var run: LockHolder?
-  /// This is true if most nodes' clocks are more than a minute behind the workstation's.
+  /// Whether most nodes' clocks are more than a minute behind the workstation's.
   package var isBehindWorkstation = false
-  /// This is true if the VMs' metadata shows that no `up` has finished yet.
+  /// Whether the VMs' metadata shows that no `up` has finished yet.
   package var isNew = false
-  /// Contains one error for each node with an unfinished wipe, which describes the remaining work
-  /// and how to continue.
+  /// One error for each node with an unfinished wipe, with the remaining work and how to continue.
   package var unfinishedWipes: [ForgeError] = []
   /// One note for each agent whose persistent volumes lie on a kept disk, or that a run has left
   /// drained.
@@ -63,8 +54,7 @@ package struct ClusterHealth: Hashable, Sendable {
 }
 
 extension ClusterHealth {
-  /// Evaluates the observations of all nodes. `ignoring` names the checks that must not affect the
-  /// verdict.
+  /// Evaluates the observations. `ignored` names the checks that must not affect the verdict.
   package init(
     _ observations: [NodeName: NodeObservation], nodes: [NodeSpec], version: DCOSVersion,
     ignoring ignored: [String] = []
@@ -117,7 +107,7 @@ extension ClusterHealth {
     }
   }
 
-  /// Merges the nodes' neighbor (ARP) tables into a list of IP addresses for each MAC address.
+  /// Merges the nodes' neighbor (ARP) tables.
   private static func neighbours(
     _ observations: [NodeName: NodeObservation]
   ) -> [MACAddress: [IPv4Address]] {
@@ -129,8 +119,7 @@ extension ClusterHealth {
     return seen.mapValues { $0.sorted() }
   }
 
-  /// Describes the address conflict of each affected node. A node either also uses another node's
-  /// address, or shares its address with a machine outside the cluster.
+  /// Describes each node's address conflict with another node or a machine outside the cluster.
   private static func addressConflicts(
     _ observations: [NodeName: NodeObservation], _ neighbours: [MACAddress: [IPv4Address]],
     nodes: [NodeSpec]
@@ -167,13 +156,12 @@ extension ClusterHealth {
     }
   }
 
-  /// Returns the fault code of the failure to investigate first, or nil if nothing failed or that
-  /// failure is not a known fault.
+  /// The code of the first cause, if that is a known fault.
   package var faultCode: FaultCode? {
     firstCause.flatMap { self[$0] }.flatMap(KnownFaults.of)?.code
   }
 
-  /// Returns one line with the verdict and the failure to investigate first.
+  /// One line with the verdict and the first cause.
   package var summary: String {
     if let obstacle { return "\(verdict.rawValue): \(obstacle.summary)" }
     guard let firstCause, let component = self[firstCause] else {
@@ -192,8 +180,8 @@ extension ClusterHealth {
     return "\(verdict.rawValue): \(firstCause): \(component.evidence)"
   }
 
-  /// Returns the warnings that deserve mention in the summary. They concern the hypervisor or the
-  /// clocks, or predict that tasks, a failover or an installation would fail.
+  /// The warnings to mention in the summary. They concern the hypervisor or the clocks, or predict
+  /// that tasks, a failover or an installation would fail.
   package var risks: [ComponentHealth] {
     nodes.flatMap { node in
       node.components.filter {
@@ -204,7 +192,6 @@ extension ClusterHealth {
     }
   }
 
-  /// Returns the first check whose result is unknown, or nil if there is none.
   private var firstUnknown: HealthCause? {
     nodes.lazy.compactMap { node in
       let unknown = node.components.filter { $0.state == .unknown }
@@ -221,8 +208,7 @@ extension ClusterHealth {
     }
   }
 
-  /// Describes the problems that ignored checks found, with one line for each distinct problem and
-  /// the nodes that have it.
+  /// One line for each distinct problem that ignored checks found, with the nodes that have it.
   package var ignoredFindings: [String] {
     let found = Dictionary(grouping: ignored.filter { $0.part.found != .ok }, by: \.part)
     return found.sorted {
@@ -235,9 +221,8 @@ extension ClusterHealth {
     }
   }
 
-  /// Returns a suggestion to ignore the first failing check, for appending to other advice. The
-  /// result is empty if ignoring the check would not help, which is the case for the checks in
-  /// `needed` and for ZooKeeper and Mesos themselves.
+  /// Returns a suggestion to ignore the first failing check, for appending to other advice. It is
+  /// empty where that would not help, as for ZooKeeper, Mesos and the checks in `needed`.
   package func ignoreAdvice(except needed: [HealthComponent] = []) -> String {
     guard verdict == .degraded, let check = (firstCause ?? firstUnknown)?.component, check > .ssh,
       !(needed + [.exhibitor, .mesosMaster, .mesosAgent]).contains(check)

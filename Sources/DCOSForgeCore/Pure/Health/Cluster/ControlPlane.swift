@@ -3,30 +3,24 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Determines from all masters together whether ZooKeeper and Mesos each have a quorum and exactly
-/// one leader. It uses only the responses of ZooKeeper and Mesos, so neither other checks nor
-/// ignored checks can affect the result.
+/// The quorums and leaders of ZooKeeper and Mesos, as seen from all masters together. Only their
+/// own responses count, so neither other checks nor ignored checks can affect the result.
 struct ControlPlane {
   private let masters: [NodeSpec]
-  /// These masters have no running VM, because it is stopped, missing or not the cluster's.
+  /// The masters whose VM is stopped, missing or not the cluster's.
   private var stoppedMasters: Set<NodeName> = []
-  /// On these masters, the probes of both ZooKeeper and Mesos were conclusive, with either a
-  /// response or a refused connection.
+  /// The masters on which both ZooKeeper and Mesos responded or refused the connection.
   private var conclusiveMasters: Set<NodeName> = []
-  /// These two sets contain the masters whose ZooKeeper server reported its state, and those whose
-  /// Mesos master did.
+  /// The masters whose ZooKeeper server reported its state.
   private var zooKeeperReporters: Set<NodeName> = []
   private var mesosReporters: Set<NodeName> = []
-  /// These two sets contain the masters whose ZooKeeper is serving, and those where it is the
-  /// leader. A standalone server counts as the leader of a single-master cluster.
+  /// The masters whose ZooKeeper is serving.
   private var serving: Set<NodeName> = []
   private var zooKeeperLeaders: Set<NodeName> = []
-  /// These two sets contain the masters whose replica of the Mesos log is voting, and those whose
-  /// replica certainly is not.
+  /// The masters whose replica of the Mesos log is voting. A replica in doubt is in neither set.
   private var votingReplicas: Set<NodeName> = []
   private var nonVotingReplicas: Set<NodeName> = []
-  /// These two sets contain the Mesos masters that report being elected, and the elected ones that
-  /// have also recovered their registry.
+  /// The Mesos masters that report being elected. A leader has also recovered its registry.
   private var elected: Set<NodeName> = []
   private var mesosLeaders: Set<NodeName> = []
 
@@ -67,8 +61,7 @@ struct ControlPlane {
     if metrics.isLeading { mesosLeaders.insert(name) }
   }
 
-  /// Marks the failures that only a comparison of masters reveals. Having no leader is a failure
-  /// once all masters have reported, and having two leaders always is.
+  /// Marks the failures that only a comparison of masters reveals: no leader, or several.
   func annotate(_ nodes: inout [NodeHealth]) {
     annotate(
       &nodes, .exhibitor, leaders: zooKeeperLeaders, of: zooKeeperReporters, "ZooKeeper leader")
@@ -98,8 +91,8 @@ struct ControlPlane {
 
   var hasZooKeeperQuorum: Bool { serving.count > masters.count / 2 && zooKeeperLeaders.count == 1 }
 
-  /// Returns `down` if ZooKeeper or Mesos lacks a quorum or a single leader, `unknown` if the
-  /// reports do not settle that, and nil if both work.
+  /// The verdict `down` if ZooKeeper or Mesos lacks a quorum or a single leader, `unknown` if the
+  /// reports do not settle that, or nil if both work.
   var outage: ClusterHealth.Verdict? {
     guard !masters.isEmpty else { return nil }
     let quorum = masters.count / 2 + 1
@@ -119,7 +112,6 @@ struct ControlPlane {
 }
 
 extension HealthReport {
-  /// Returns the metrics of the node's Mesos master, or nil if it did not respond.
   var masterMetrics: MesosMetrics? {
     probes[.mesosMaster].flatMap(MesosMetrics.init)
   }

@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Checks frameworks, agents and tasks against the state that the leading Mesos master reports.
+/// The frameworks, agents and tasks that the leading Mesos master reports.
 struct LeaderView {
   private struct Summary: Decodable {
     struct Framework: Decodable {
@@ -19,11 +19,10 @@ struct LeaderView {
       var active: Bool?
       var deactivated: Bool?
 
-      /// An inactive agent counts as disconnected unless it was deactivated on purpose, as a
-      /// drained agent is.
+      /// Whether the agent is inactive without having been deactivated on purpose, as by a drain.
       var isDisconnected: Bool { active == false && deactivated != true }
 
-      /// Extracts the IP address from a process ID such as `slave(1)@10.1.1.61:5051`.
+      /// The IP address in a process ID such as `slave(1)@10.1.1.61:5051`.
       var address: String? {
         pid?.split(whereSeparator: { "@:".contains($0) }).dropFirst().first.map(String.init)
       }
@@ -51,14 +50,14 @@ struct LeaderView {
       case framework = "framework_id"
     }
 
-    /// Returns the time when the task started, or nil if it never did. Even a task whose command
-    /// crashes first reaches `TASK_STARTING` or `TASK_RUNNING`.
+    /// The time at which the task started, if it did. Even a task whose command crashes first
+    /// reaches `TASK_STARTING` or `TASK_RUNNING`.
     var started: Double? {
       statuses.first { ["TASK_STARTING", "TASK_RUNNING"].contains($0.state) }?.timestamp
     }
   }
 
-  /// A task failure counts as recent for this long, which is Marathon's default maximum launch
+  /// The time for which a task failure counts as recent. It is Marathon's default maximum launch
   /// delay (`AppDefinition.scala` of Marathon 1.6).
   private static let recentSeconds = 3600.0
 
@@ -78,8 +77,7 @@ struct LeaderView {
     marathonID = read(Info.self, .marathonInfo)?.frameworkId
   }
 
-  /// Adds the results that depend on the Mesos leader's state to each node's health. `specs` and
-  /// `reports` must be in the same order as `nodes`.
+  /// Adds the results that depend on the leader's state. The arrays must be in the same order.
   static func annotate(_ nodes: inout [NodeHealth], _ specs: [NodeSpec], _ reports: [HealthReport?])
   {
     let leaders = nodes.indices.filter { nodes[$0].leadsMesos }
@@ -149,8 +147,7 @@ struct LeaderView {
       })
   }
 
-  /// Maps each agent's address to the recent tasks that failed there before starting. Only failures
-  /// after the agent's last successful start count.
+  /// Returns the recent tasks that failed to start since an agent last started one, by its address.
   private func launchFailures(now: Double) -> [String: [Task]] {
     guard !tasks.isEmpty else { return [:] }
     let byAgent = Dictionary(grouping: tasks, by: \.agent)
@@ -184,7 +181,7 @@ struct LeaderView {
 }
 
 extension HealthReport {
-  /// Returns the addresses to which the node's Mesos-DNS resolves `leader.mesos`.
+  /// The addresses to which the node's Mesos-DNS resolves `leader.mesos`.
   var leaderAddresses: [String] {
     struct Host: Decodable { var ip: String }
     let hosts = probes[.leaderName].flatMap { ReportText.decode([Host].self, from: $0.text) }

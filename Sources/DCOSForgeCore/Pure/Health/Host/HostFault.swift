@@ -1,16 +1,14 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Describes a fault of a hypervisor that affects its VMs. The VMs that suffer from the same fault
-/// get equal `HostFault` values, so that the fault is reported only once.
+/// A fault of a hypervisor that affects its VMs. VMs with the same fault get equal values, so that
+/// it is reported only once.
 package struct HostFault: Hashable, Sendable {
-  /// The state is ``HealthState/fail`` if the fault explains why the node does not respond, and a
-  /// warning otherwise.
+  /// ``HealthState/fail`` if the fault explains why the node does not respond, or else a warning.
   package let state: HealthState
   package let text: String
   package let code: FaultCode
-  /// This remedy is the command that fixes the fault. If it is nil, the remedy from the catalog of
-  /// known faults applies.
+  /// The command that fixes the fault, or nil if the known fault's remedy applies.
   package let remedy: Remedy?
 
   fileprivate init(
@@ -22,17 +20,15 @@ package struct HostFault: Hashable, Sendable {
     remedy = cure.map { .external(.configureHost, "on the host", command: $0) }
   }
 
-  /// Returns the description together with its remedy, for a warning of `plan` or `doctor`.
+  /// The description and its remedy, for a warning of `plan` or `doctor`.
   package var warning: String { text + (remedy.map { "; \($0.text)" } ?? "") }
 }
 
-/// Detects faults of one hypervisor from the state of the cluster's network, storage pool and VMs
-/// on it.
+/// A search for faults in the state of the cluster's network, pool and VMs on one hypervisor.
 package struct HostReview: Sendable {
-  /// The nodes assume the standard Ethernet MTU.
+  /// The standard Ethernet MTU, which the nodes assume.
   private static let standardMTU = 1500
-  /// If the pool has less free space than this, a paused VM was most likely stopped by a failed
-  /// write.
+  /// The free space below which a paused VM was most likely stopped by a failed write.
   private static let fullPoolThreshold = ByteCount.mebibytes(64)
 
   private let spec: NetworkSpec
@@ -56,8 +52,7 @@ package struct HostReview: Sendable {
     detachedCount = vms.count(where: \.isDetached)
   }
 
-  /// Returns the hypervisor's fault that affects a VM, or nil if none is found. `isSilent` is true
-  /// if the node does not respond. A running VM whose node responds gets at most a warning.
+  /// Returns the fault that affects a VM. `isSilent` means that its node does not respond.
   package func fault(of vm: DomainRecord, isSilent: Bool) -> HostFault? {
     guard vm.state == .running else { return faultOfStoppedVM(of: vm) }
     return (isSilent ? faultOfUnresponsiveVM(of: vm) : nil) ?? smallMTU(of: vm) ?? forwardingFault

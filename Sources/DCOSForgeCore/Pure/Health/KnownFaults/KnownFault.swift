@@ -2,27 +2,22 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-/// Describes a failure that occurs in practice, including how to recognize it, its cause and its
-/// remedy.
+/// A failure that occurs in practice, with its signs, its cause and its remedy.
 package struct KnownFault: Sendable {
-  /// A text in another program's output that identifies a known fault. A sign never matches
-  /// dcosforge's own messages, because the faults that dcosforge detects itself have a
-  /// ``FaultCode``.
+  /// A text in another program's output that identifies a known fault. Signs never match
+  /// dcosforge's own messages, because the faults that it detects itself have a ``FaultCode``.
   package struct Sign: Sendable {
-    /// Specifies where a text must appear to identify a known fault.
     package enum Place: Hashable, Sendable {
-      /// The text appears in the journal of the component's units.
+      /// The journal of the component's units.
       case journal(HealthComponent)
-      /// The text appears in the program output that any dcosforge error quotes.
+      /// The program output that any error quotes.
       case error
-      /// The text appears in a hypervisor error. This is for messages that a node could also print
-      /// about itself.
+      /// The output in a hypervisor error, for messages that a node could also print about itself.
       case hypervisorError
     }
 
     package var place: Place
-    /// The fault is recognized if any one of these texts appears in a journal or an error. A `…` in
-    /// a text matches any characters.
+    /// The texts, of which any one must appear. A `…` matches any characters.
     package var texts: [String]
 
     init(_ place: Place, _ texts: String...) {
@@ -30,8 +25,7 @@ package struct KnownFault: Sendable {
       self.texts = texts
     }
 
-    /// Returns patterns that identify a known fault by any of these texts, one pattern for the
-    /// journal of each component that has systemd units.
+    /// Returns one sign for the journal of each component that has units.
     static func anyJournal(_ texts: String...) -> [Sign] {
       HealthComponent.allCases.filter { part in
         part == .otherUnits || NodeRole.allCases.contains { !part.units(for: $0).isEmpty }
@@ -53,8 +47,8 @@ package struct KnownFault: Sendable {
       }
     }
 
-    /// Describes in words which text is searched for and where, such as `libvirt says "…"`. Keep
-    /// the wording stable, because operators' scripts parse it in the output of `explain -o json`.
+    /// The sign in words, such as `libvirt says "…"`. Keep the wording stable, because scripts
+    /// parse it in the output of `explain -o json`.
     package var description: String {
       let words = texts.map { "\"\($0)\"" }.joined(separator: " or ")
       return switch place {
@@ -65,19 +59,15 @@ package struct KnownFault: Sendable {
     }
   }
 
-  /// The ID is the fault's stable name, which `dcosforge explain` accepts.
+  /// The stable name that `dcosforge explain` accepts.
   package var id: String
-  /// The title summarizes the fault in a single line.
   package var title: String
-  /// dcosforge reports the fault under this code. It is nil if the fault is recognized only by text
-  /// in other programs' output.
+  /// The code under which dcosforge reports the fault, or nil if only signs identify it.
   package let code: FaultCode?
-  /// These patterns are searched for in journals and error output, and a match of any one
-  /// identifies the fault.
   package var signs: [Sign]
   package var cause: String
-  /// Returns how to fix the fault in words, or nothing if `remedies` say it. It is evaluated late,
-  /// because a command that it mentions gets the options of the running command.
+  /// The fix in words, or an empty string if `remedies` say it. It is evaluated late, because a
+  /// command that it mentions gets the options of the running command.
   private var explanation: @Sendable () -> String
   /// A command that tells more, or fixes the fault. Here and in the remedies, NODE, ADDRESS and
   /// DOMAIN stand for the node and its VM.
@@ -122,13 +112,12 @@ package struct KnownFault: Sendable {
     (remedies.isEmpty ? [.fix(id, explanation())] : remedies) + lastResorts
   }
 
-  /// Returns the remedies to suggest when the affected node is unknown.
+  /// The remedies to suggest when the affected node is unknown.
   package var nextWithoutNode: [Remedy] {
     let remedies = next.filter { $0.command?.needsNode != true }
     return remedies.isEmpty ? [.fix(id, fix)] : remedies
   }
 
-  /// Returns the fault with its commands directed at the hypervisor with this libvirt URI.
   package func addressed(toHypervisor uri: String) -> KnownFault {
     mappingCommands { $0.addressed(toHypervisor: uri) }
   }
@@ -155,8 +144,7 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// The fault without the remedies that need a VM. A machine that dcosforge did not create has no
-  /// libvirt domain and no console that dcosforge could open.
+  /// The fault without the remedies that need a VM, for a machine that dcosforge did not create.
   private var withoutVM: KnownFault {
     var left = next.compactMap { remedy -> Remedy? in
       if remedy == .run("restart NODE") { return .fix(id, "fix the cause, and reboot the machine") }
@@ -169,7 +157,6 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// Returns the fault with its remedies and its command replaced by `remedy`.
   package func advising(_ remedy: Remedy) -> KnownFault {
     var fault = advising(all: [remedy])
     fault.command = remedy.command
@@ -185,16 +172,15 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// Describes in words each way in which the fault is recognized.
+  /// Each way in which the fault is recognized, in words.
   package var recognition: [String] {
     (code == nil ? [] : ["dcosforge reports the code \(id)"]) + signs.map(\.description)
   }
 }
 
-/// Provides the catalog of known faults, and matches checks, journal lines and errors against it.
+/// The catalog of known faults.
 package enum KnownFaults {
-  /// These are all known faults. If several match an error, the first one wins, so more specific
-  /// ones come first.
+  /// All known faults. The first match wins, so more specific ones come first.
   package static let all: [KnownFault] =
     [
       hosts, kvm, downloads, packages, machines, nodes, journals, upgrades, services, mesos,
@@ -203,23 +189,20 @@ package enum KnownFaults {
 
   package static func named(_ id: String) -> KnownFault? { all.first { $0.id == id } }
 
-  /// Returns the known ID closest to a misspelled one, or nil if none is close.
+  /// Returns the known ID closest to a misspelled one, if any is close.
   package static func nearest(to id: String) -> String? {
     ForgeSupport.nearest(to: id, among: all.map(\.id))
   }
 
-  /// Returns the known fault that corresponds to a health check's fault codes.
   package static func of(_ check: ComponentHealth) -> KnownFault? {
     all.first { $0.code.map(check.codes.contains) == true }
   }
 
-  /// Returns the known fault that matches a line in the journal of a component's units.
   package static func of(_ component: HealthComponent, journal line: String) -> KnownFault? {
     all.first { $0.matches(line, in: .journal(component)) }
   }
 
-  /// Returns the known fault that matches an error's quoted output or its fault code, addressed to
-  /// the hypervisor that failed.
+  /// Returns the fault that matches the error's output or code, addressed to its hypervisor.
   package static func of(_ error: ForgeError) -> KnownFault? {
     matching(error)?.addressed(toHypervisor: error.hypervisorURI ?? "")
   }

@@ -1,7 +1,7 @@
 import ForgeDCOS
 import ForgeModel
 
-/// These known faults concern DC/OS's services and the installation of a cluster.
+/// The known faults of DC/OS's services and of the installation of a cluster.
 extension KnownFaults {
   static let services: [KnownFault] = [
     KnownFault(

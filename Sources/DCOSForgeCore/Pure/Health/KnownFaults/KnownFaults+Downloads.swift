@@ -1,8 +1,8 @@
 import ForgeModel
 
-/// These known faults concern proxies and certificates, as yum, dnf, curl and Docker report them.
-/// The catalog must list them before the package faults, because the first match wins and yum ends
-/// each of these errors with "No more mirrors to try".
+/// The known faults of proxies and certificates, as yum, dnf, curl and Docker report them. They
+/// must precede the package faults, because the first match wins and yum ends each of these errors
+/// with "No more mirrors to try".
 extension KnownFaults {
   static let downloads: [KnownFault] = [
     KnownFault(

@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// These known faults concern the hypervisor host's daemons, networks, permissions and QEMU.
+/// The known faults of the hypervisor host's daemons, networks, permissions and QEMU.
 extension KnownFaults {
   static let hosts: [KnownFault] = [
     KnownFault(

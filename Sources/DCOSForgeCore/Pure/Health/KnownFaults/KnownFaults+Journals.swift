@@ -1,8 +1,7 @@
 import ForgeDCOS
 import ForgeModel
 
-/// These known faults appear as fatal errors in a journal, and restarting the unit does not fix
-/// them.
+/// The known faults that appear as fatal errors in a journal and outlast a restart of the unit.
 extension KnownFaults {
   static let journals: [KnownFault] = [
     KnownFault(

@@ -1,8 +1,7 @@
 import ForgeModel
 
-/// These known faults keep QEMU from using KVM. The catalog must list them after the hypervisor's
-/// other faults, because the first match wins and QEMU also reports a lack of memory as a KVM
-/// failure.
+/// The known faults that keep QEMU from using KVM. They must follow the hypervisor's other faults,
+/// because the first match wins and QEMU also reports a lack of memory as a KVM failure.
 extension KnownFaults {
   static let kvm: [KnownFault] = [
     KnownFault(

@@ -1,7 +1,7 @@
 import ForgeDCOS
 import ForgeModel
 
-/// These known faults concern VMs, SSH access and the nodes' operating system.
+/// The known faults of VMs, SSH access and the nodes' operating system.
 extension KnownFaults {
   private static let silentNode: [Remedy] = [
     .fix("node-silent", "wait if the node is booting; otherwise check its console and network"),

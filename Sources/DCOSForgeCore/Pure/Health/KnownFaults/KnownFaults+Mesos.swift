@@ -1,7 +1,7 @@
 import ForgeDCOS
 import ForgeModel
 
-/// These known faults concern Mesos masters and agents.
+/// The known faults of Mesos masters and agents.
 extension KnownFaults {
   private static let changedAgent: [Remedy] = [
     .fix(

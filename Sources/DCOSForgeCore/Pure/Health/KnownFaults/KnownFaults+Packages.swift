@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// These known faults concern yum installations and Docker image pulls.
+/// The known faults of yum installations and Docker image pulls.
 extension KnownFaults {
   static let packages: [KnownFault] = [
     KnownFault(

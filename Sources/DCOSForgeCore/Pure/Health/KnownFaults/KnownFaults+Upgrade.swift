@@ -1,10 +1,9 @@
 import ForgeDCOS
 import ForgeModel
 
-/// These known faults result from a failed upgrade or rolling configuration change.
+/// The known faults of a failed upgrade or rolling configuration change.
 extension KnownFaults {
-  /// A restarted master's services log this message from `exhibitor.py` while they wait for the
-  /// other masters.
+  /// The message from `exhibitor.py` while a restarted master's services wait for the others.
   private static let waitsForAll = "Expected…servers and 1 leader, got"
 
   static let upgrades: [KnownFault] = [

@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// These known faults concern the workstation on which dcosforge runs.
+/// The known faults of the workstation.
 extension KnownFaults {
   static let workstation: [KnownFault] = [
     KnownFault(

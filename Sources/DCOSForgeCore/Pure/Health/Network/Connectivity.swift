@@ -3,8 +3,8 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Evaluates each node's TCP probes against the state that their targets report. A probe that fails
-/// because the target node or service is down does not count as a network failure.
+/// An evaluation of each node's TCP probes against the state that their targets report. A probe
+/// that fails because its target node or service is down is not a network failure.
 struct Connectivity {
   private struct Peer {
     var spec: NodeSpec
@@ -20,26 +20,24 @@ struct Connectivity {
     var target: Peer
     var number: Int
     var reason: String
-    /// This is the DC/OS port that was probed, or nil if the probe went to the web server on the
-    /// bootstrap node.
+    /// The DC/OS port that was probed, or nil for the web server on the bootstrap node.
     var port: ClusterPort? { target.spec.role == .bootstrap ? nil : ClusterPort(rawValue: number) }
   }
 
-  /// Maps the connect(2) errors that a route or packet filter causes to short reasons. A blackhole
+  /// Short reasons for the connect(2) errors that a route or packet filter causes. A blackhole
   /// route yields EINVAL (ip-route(8)).
   private static let routingErrors = [
     "No route to host": "no route", "Network is unreachable": "no route",
     "Invalid argument": "blackhole route", "Permission denied": "prohibited",
     "Operation not permitted": "prohibited",
   ]
-  /// A service that started less than this many seconds ago may not have bound its port yet.
+  /// The time that a service may need after its start to bind its port.
   private static let settledSeconds: Int64 = 45
 
   private var peers: [String: Peer] = [:]
   private var counts: [NodeRole: Int] = [:]
 
-  /// Adds the connectivity results to each node's health. `specs` and `reports` must be in the same
-  /// order as `nodes`.
+  /// Adds the connectivity results to each node's health. The arrays must be in the same order.
   static func annotate(_ nodes: inout [NodeHealth], _ specs: [NodeSpec], _ reports: [HealthReport?])
   {
     guard reports.contains(where: { $0?.failedPortProbes.isEmpty == false }) else { return }
@@ -138,8 +136,7 @@ struct Connectivity {
     node.add(Observation(state, seen, [.pathMTU]), to: .connectivity)
   }
 
-  /// Returns true if the target was certainly listening on the port, which means that a refused
-  /// connection came from a packet filter.
+  /// Returns whether the target was certainly listening, so that a refusal came from a filter.
   private func wasListening(_ path: BlockedPath, for source: Peer) -> Bool {
     let target = path.target
     let component = path.port?.component ?? .installer
@@ -154,8 +151,7 @@ struct Connectivity {
     return isServiceHealthy ? (age ?? .max) > Self.settledSeconds : (age ?? 0) > Startup.seconds
   }
 
-  /// Returns true if the target was up, and so would have accepted or refused a connection that
-  /// reached it.
+  /// Returns whether the target was up, and so would have accepted or refused a connection.
   private func wouldRespond(_ path: BlockedPath) -> Bool {
     let target = path.target
     guard let port = path.port else { return target.health[.installer]?.state == .ok }
@@ -167,8 +163,8 @@ struct Connectivity {
     return target.health.runsZooKeeper || target.report.probes[.mesosAgent]?.isGood == true
   }
 
-  /// Summarizes the nodes and ports that `source` cannot reach as one health check result. Ports of
-  /// the same nodes share a clause, and failures precede warnings.
+  /// Summarizes what `source` cannot reach. Ports of the same nodes share a clause, and failures
+  /// precede warnings.
   private func finding(_ blocked: [BlockedPath], from source: Peer) -> Observation {
     let ordered = (ClusterPort.allCases.map(Optional.some) + [nil]).flatMap { port in
       blocked.filter { $0.port == port }
@@ -198,8 +194,8 @@ struct Connectivity {
     return source.spec.role == .master ? others : min(others, PathPlan.peerLimit)
   }
 
-  /// Names the targets of a blocked path. If they are all of the node's peers, the wording is the
-  /// same for every node, so that the report can merge identical findings.
+  /// Names the targets of a blocked path. If they are all of the node's peers, every node gets the
+  /// same wording, so that the report can merge the findings.
   private func names(_ targets: [Peer], from source: Peer) -> String {
     let role = source.spec.role
     guard targets.count > 1, targets.count == peerCount(of: source),
@@ -208,8 +204,7 @@ struct Connectivity {
     return role == .master ? "the other masters" : "the other agents"
   }
 
-  /// Describes the effect of a blocked path. It is a failure if it stops work now, and a warning if
-  /// it would do so later, such as after a failover.
+  /// Returns a failure if the blocked path stops work now, or a warning if it would do so later.
   private func impact(
     of path: BlockedPath, from source: Peer, among blocked: [BlockedPath]
   ) -> Observation {

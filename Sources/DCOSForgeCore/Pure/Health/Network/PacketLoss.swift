@@ -2,15 +2,14 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Detects packet loss from the pings that masters send to each other.
+/// The detection of packet loss from the pings that masters send to each other.
 enum PacketLoss {
-  /// Losing this many of about fifty pings counts as a failure. Even a good network loses an
-  /// occasional packet.
+  /// The number of lost pings, of about fifty, that is a failure. Even a good network loses some.
   private static let lostPingThreshold = 5
 
   /// Fails the `firewall` check of the master that loses packets to the most peers, because both
-  /// ends of a lossy link see the loss. If a master's firewall check has already failed, that more
-  /// specific result is kept as the cause.
+  /// ends of a lossy link see the loss. A firewall check that has already failed is more specific,
+  /// and remains the cause.
   static func annotate(_ nodes: inout [NodeHealth], _ observations: [NodeName: NodeObservation]) {
     let masters = nodes.indices.prefix { nodes[$0].role == .master }
     let seen = masters.map { (index: $0, losses: losses(observations[nodes[$0].node])) }
@@ -23,8 +22,7 @@ enum PacketLoss {
     nodes[index].components[part] = ComponentHealth(.firewall, .fail(evidence, .lossyLink))
   }
 
-  /// Returns true if the node has an iptables rule that rate-limits ICMP. Such a rule drops pings
-  /// without affecting DC/OS.
+  /// Returns whether iptables rate-limits ICMP, which drops pings without affecting DC/OS.
   private static func limitsPings(_ seen: NodeObservation?) -> Bool {
     guard let filter = try? seen?.reading.get().filter else { return false }
     return ReportText.lines(filter.text).contains {
@@ -32,8 +30,8 @@ enum PacketLoss {
     }
   }
 
-  /// Describes the ping loss to each peer for which it reaches ``lostPingThreshold``. Only gaps
-  /// between replies count as losses, because a slow peer's last replies may still be in transit.
+  /// Describes the ping loss to each peer. Only gaps between replies count, because a slow peer's
+  /// last replies may still be in transit.
   private static func losses(_ seen: NodeObservation?) -> [String] {
     guard case .success(let reading)? = seen?.reading else { return [] }
     let replies = Dictionary(grouping: Set(reading.echoes), by: \.peer)

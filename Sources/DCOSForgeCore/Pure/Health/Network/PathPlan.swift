@@ -2,21 +2,19 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Assigns the node-to-node connectivity probes, so that the number that any node sends or receives
-/// stays bounded as the cluster grows.
+/// The node-to-node probes, whose number per node stays bounded as the cluster grows.
 package struct PathPlan: Sendable {
-  /// At most this many agents probe the masters and are probed by them.
+  /// The maximum number of agents that probe the masters and are probed by them.
   static let agentLimit = 32
-  /// Each agent probes at most this many other agents. It probes only agents of its own role,
-  /// because public agents may be in a DMZ.
+  /// The maximum number of other agents that an agent probes. They have its own role, because
+  /// public agents may be in a DMZ.
   static let peerLimit = 3
 
   package private(set) var targets: [NodeName: [HealthRequest.Target]] = [:]
-  /// Describes how the probes were limited to a sample. It is nil if every path is probed.
+  /// A description of the sample, or nil if every path is probed.
   package private(set) var sampling: String?
 
-  /// Plans the probes for the given hour. The sample of agents changes once an hour, which leaves
-  /// enough time for a monitoring alert to fire.
+  /// Plans the probes. The sample changes hourly, which leaves a monitoring alert time to fire.
   package init(_ spec: ClusterSpec, hour: Int) {
     let masters = spec.nodes(.master)
     let agents = spec.nodes.filter(\.role.isAgent)

@@ -3,17 +3,16 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Evaluates the DC/OS components of one node for ``NodeHealth``.
+/// An evaluator of the DC/OS components of one node.
 struct HealthEvaluator {
   let reading: HealthReport
   let node: NodeSpec
-  /// This is the DC/OS version that the cluster file specifies.
+  /// The DC/OS version in the cluster file.
   let version: DCOSVersion
   let units: NodeUnits
   /// The libvirt network whose dnsmasq serves the node, if any.
   let network: NetworkSpec?
 
-  /// Evaluates a component's systemd units and probe responses, and returns the worst result.
   func health(_ component: HealthComponent) -> ComponentHealth {
     guard reading.installation.state != "absent" else {
       return ComponentHealth(component, .fail("DC/OS is not installed", .notInstalled))
@@ -28,8 +27,7 @@ struct HealthEvaluator {
     return ComponentHealth(component, worst)
   }
 
-  /// Maps each component to the fault code to report if its unit is not running or its port does
-  /// not respond.
+  /// The code to report if a component's unit is not running or its port does not respond.
   private static let outageCodes: [HealthComponent: FaultCode] = [
     .exhibitor: .exhibitorDown, .mesosMaster: .mesosMasterDown, .mesosDNS: .mesosDNSDown,
     .dnsForwarder: .dnsForwarderDown, .marathon: .marathonNoLeader, .jobs: .jobsDown,
@@ -97,9 +95,9 @@ extension HealthEvaluator {
     }
   }
 
-  /// Returns a warning if Exhibitor timed out although ZooKeeper is serving. Exhibitor queries
-  /// every peer during the request, and waits up to 10 s for an unreachable one
-  /// (`ClusterStatusTask.java` of dcos/exhibitor).
+  /// A warning if Exhibitor timed out although ZooKeeper is serving. Exhibitor queries every peer
+  /// during the request, and waits up to 10 s for an unreachable one (`ClusterStatusTask.java` of
+  /// dcos/exhibitor).
   private var slowExhibitor: Observation? {
     guard reading.probes[.exhibitor]?.isTimedOut == true, reading.zooKeeper?.mode != nil else {
       return nil
@@ -108,9 +106,9 @@ extension HealthEvaluator {
       "ZooKeeper is serving; Exhibitor timed out, which is expected while a peer is unreachable")
   }
 
-  /// Returns a text that says what shows Exhibitor to be still starting, or nil if it is not
-  /// starting. Exhibitor is "latent" for 30 s before it starts ZooKeeper, and notices each state
-  /// change only at its next poll (`MonitorRunningInstance.java` of dcos/exhibitor).
+  /// The evidence that Exhibitor is still starting, if it is. It is "latent" for 30 s before it
+  /// starts ZooKeeper, and notices each state change only at its next poll
+  /// (`MonitorRunningInstance.java` of dcos/exhibitor).
   private var exhibitorStart: String? {
     guard let answer = reading.probes[.exhibitor], answer.isGood,
       case .servers(let servers) = ExhibitorResponse(answer),
@@ -202,7 +200,6 @@ extension HealthEvaluator {
       others.isEmpty || answers ? .warn : .fail, seen.joined(separator: "; "), [code])
   }
 
-  /// Returns true if the DNS server's address is one on which dcos-net listens.
   private static func isDCOSNetAddress(_ server: String) -> Bool { server.hasPrefix("198.51.100.") }
 
   private func marathon(_ answer: HTTPResult) -> Observation {
@@ -230,10 +227,9 @@ extension HealthEvaluator {
 }
 
 extension HealthReport {
-  /// Evaluates etcd's health probe, or returns nil if its unit is not active. The probe is needed
-  /// because the unit stays active when etcd hangs or loses its quorum. The unit, not the DC/OS
-  /// version, decides whether etcd is expected, because masters run different versions during an
-  /// upgrade.
+  /// The result of etcd's probe, or nil if its unit is not active. The unit stays active when etcd
+  /// hangs or loses its quorum. The unit, not the DC/OS version, decides whether etcd is expected,
+  /// because masters run different versions during an upgrade.
   var etcd: Observation? {
     guard units["dcos-etcd.service"]?.active == "active" else { return nil }
     if let unknown = inconclusive(.etcd) { return unknown }

@@ -3,17 +3,15 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Evaluates a node's VM, network and operating system for ``NodeHealth``.
+/// An evaluator of a node's VM, network and operating system.
 struct HostEvaluator {
   let seen: NodeObservation
   let node: NodeSpec
-  /// This is the DC/OS version installed on the node, or the cluster file's version if none is
-  /// installed.
+  /// The installed DC/OS version, or the cluster file's if none is installed.
   let release: DCOSVersion
   let units: NodeUnits
   let clocks: ClockComparison
 
-  /// Evaluates a component that is not a DC/OS service.
   func health(_ component: HealthComponent) -> ComponentHealth {
     let observation: Observation =
       switch component {
@@ -50,8 +48,7 @@ struct HostEvaluator {
 
   // MARK: address
 
-  /// Compares the planned address with the addresses that the hypervisor, the guest and DC/OS
-  /// report.
+  /// The comparison of the planned address with what the hypervisor, the guest and DC/OS report.
   private var address: Observation {
     let planned = node.address
     guard case .success(let reading) = seen.reading else {
@@ -95,7 +92,6 @@ struct HostEvaluator {
     return .fail("no interface has \(node.address)", .detectIPWrong)
   }
 
-  /// Reports a failure if Exhibitor's server list is not empty but lacks this master's address.
   private func exhibitor(_ reading: HealthReport) -> Observation? {
     guard let answer = reading.probes[.exhibitor], answer.isGood,
       case .servers(let servers) = ExhibitorResponse(answer), !servers.isEmpty,
@@ -145,8 +141,7 @@ struct HostEvaluator {
         + "installed or upgraded", .installationNotServed)
   }
 
-  /// A file system counts as full if at most this percentage of its blocks or inodes is free.
-  /// ``nearlyFullPercent`` is the threshold for a warning.
+  /// The percentage of free blocks or inodes at or below which a file system counts as full.
   private static let fullPercent: Int64 = 1
   private static let nearlyFullPercent: Int64 = 5
 
@@ -207,12 +202,12 @@ struct HostEvaluator {
   }
 }
 
-/// Checks a node for firewalld and for iptables rules that block traffic between nodes.
+/// A check for firewalld and for iptables rules that block traffic between nodes.
 struct Firewall {
   let reading: HealthReport
   let node: NodeSpec
   let release: DCOSVersion
-  /// These are the addresses of all nodes, in ascending order.
+  /// The addresses of all nodes, in ascending order.
   let cluster: [IPv4Address]
 
   var observation: Observation { .worst(of: [firewalld, rules]) }
@@ -256,14 +251,13 @@ struct Firewall {
   }
 }
 
-/// Represents one rule from `iptables -S` that may affect traffic between nodes. A rule is
-/// considered only if all its conditions are understood, so rules that depend on a rate limit, a
-/// connection state or an interface are skipped. A rule that drops a fraction of the packets is
-/// considered.
+/// A rule from `iptables -S` that may affect traffic between nodes. All its conditions must be
+/// understood, so rules that depend on a rate limit, a connection state or an interface are
+/// skipped. A rule that drops a fraction of the packets counts.
 struct FilterRule {
   private enum Target {
     case accept, drop
-    /// The iptables rule jumps to a custom chain, whose effect is unknown.
+    /// A jump to a custom chain, whose effect is unknown.
     case chain
   }
 
@@ -273,8 +267,7 @@ struct FilterRule {
   private var destination: IPv4Network?
   private let ports: [ClosedRange<Int>]
 
-  /// Returns the rules that block traffic between nodes on any of the ports, and whether they
-  /// certainly do so. `nodes` must be sorted.
+  /// Returns the rules that block any of the ports between nodes. `nodes` must be sorted.
   static func blockingRules(
     _ lines: [Substring], ports: [Int], for address: IPv4Address, among nodes: [IPv4Address]
   ) -> (rules: [String], isCertain: Bool) {
@@ -301,7 +294,7 @@ struct FilterRule {
     return (rules, rules.isEmpty || isCertain)
   }
 
-  /// Returns true if the network is nil or contains one of the addresses. It uses binary search,
+  /// Returns whether the network is nil or contains one of the addresses. The search is binary,
   /// because each node may have a long block list.
   private static func covers(_ network: IPv4Network?, anyOf sorted: [IPv4Address]) -> Bool {
     guard let network else { return true }

@@ -2,12 +2,12 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Evaluates the result of DC/OS's own node checks. The runner's exit status is that of the worst
-/// check: 0 for passed, 1 for a warning, 2 for failed and 3 for unknown. It is also 1 if the runner
-/// cannot start, and 0 if a check cannot be executed. The sources are `runner/runner.go` and
+/// The result of DC/OS's own node checks. The runner's exit status is that of the worst check: 0
+/// for passed, 1 for a warning, 2 for failed and 3 for unknown. It is also 1 if the runner cannot
+/// start, and 0 if a check cannot be executed. The sources are `runner/runner.go` and
 /// `cmd/check.go` of dcos/dcos-check-runner, and of dcos-diagnostics for 1.11.
 struct NodeChecks {
-  /// This systemd unit runs DC/OS's node checks every minute.
+  /// The unit that runs the checks every minute.
   static let unit = "dcos-checks-poststart.service"
 
   let reading: HealthReport
@@ -44,7 +44,7 @@ struct NodeChecks {
     )
   }
 
-  /// Returns the reason why the named check did not pass, or nil if it passed or was not run.
+  /// Returns why the named check did not pass, or nil if it passed or was not run.
   func failure(of name: String) -> String? {
     guard let run = reading.checks else { return nil }
     guard run.status != 124, run.status != 137 else { return "\(name): \(observation.seen)" }
@@ -71,7 +71,7 @@ struct NodeChecks {
       .coded(name == "clock_sync" ? .clockUnsynchronised : nil)
   }
 
-  /// Evaluates the most recent run of the checks that DC/OS's timer started.
+  /// The result of the last run that DC/OS's timer started.
   private var lastRun: Observation {
     guard let state = reading.units[Self.unit] else {
       return reading.unknownUnits ?? .unknown("\(Self.unit) was not listed")

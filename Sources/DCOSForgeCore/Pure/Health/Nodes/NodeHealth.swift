@@ -3,14 +3,14 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// Represents the result of a health check, ordered from best to worst.
+/// The result of a health check, ordered from best to worst.
 package enum HealthState: String, Comparable, CaseIterable, Sendable {
   case ok = "OK"
-  /// The cluster file lists the check in `health.ignore`, so its result does not count.
+  /// A result that does not count, because `health.ignore` lists the check.
   case ignored = "IGNORED"
-  /// The result deserves attention, but the cluster still counts as healthy.
+  /// A result that deserves attention, but still counts as healthy.
   case warn = "WARN"
-  /// The check could not be completed.
+  /// The result of a check that could not be completed.
   case unknown = "UNKNOWN"
   case fail = "FAIL"
 
@@ -21,30 +21,24 @@ package enum HealthState: String, Comparable, CaseIterable, Sendable {
   private static let order = allCases
   private var ordinal: Int { Self.order.firstIndex(of: self) ?? 0 }
 
-  /// This is true for the states that count as healthy, which are OK, ignored and warning.
   package var isGood: Bool { self <= .warn }
 }
 
-/// Contains the result of checking one component of a node.
 package struct ComponentHealth: Hashable, Sendable {
   package var component: HealthComponent
-  /// This is the check's result as it counts toward the cluster's overall health, which is
-  /// `ignored` if the cluster file ignores the check.
+  /// The result as it counts toward the cluster's health.
   package private(set) var state: HealthState
-  /// This is the state that the check found. It differs from ``state`` only if the check is
-  /// ignored.
+  /// The result that the check found, even if it is ignored.
   package let found: HealthState
-  /// This text tells the operator what the check observed.
   package var evidence: String
   package private(set) var codes: [FaultCode] = []
-  /// Lists the systemd units responsible for the problem, as far as the check can tell.
+  /// The units responsible for the problem, as far as the check can tell.
   package private(set) var units: [String] = []
-  /// The one of a failed check's units to mend first.
+  /// The unit to fix first, among those of a failed check.
   package internal(set) var unit: String?
   /// The mount point of the file system that is short of space or inodes.
   package private(set) var mount: String?
-  /// This is the root cause from which this failure probably results. It is nil for an independent
-  /// failure.
+  /// The probable root cause, or nil for an independent failure.
   package var waitsOn: HealthCause?
 
   package init(
@@ -65,12 +59,9 @@ package struct ComponentHealth: Hashable, Sendable {
     mount = observation.mount
   }
 
-  /// This is true if the component is an Exhibitor that is still starting, which takes about a
-  /// minute.
+  /// Whether the component is an Exhibitor that is still starting, which takes about a minute.
   package var isStarting: Bool { codes.contains(.exhibitorStarting) }
 
-  /// Excludes the check from the cluster's verdict, and prefixes ``evidence`` with the state that
-  /// the check found.
   mutating func ignore() {
     evidence = found.rawValue.lowercased() + (evidence.isEmpty ? "" : ": \(evidence)")
     state = .ignored
@@ -78,7 +69,7 @@ package struct ComponentHealth: Hashable, Sendable {
   }
 }
 
-/// Identifies a component on a node as the cause of other failures.
+/// A component on a node, as the cause of other failures.
 package struct HealthCause: Hashable, Sendable, CustomStringConvertible {
   package var node: NodeName
   package var component: HealthComponent
@@ -88,61 +79,51 @@ package struct HealthCause: Hashable, Sendable, CustomStringConvertible {
     self.component = component
   }
 
-  /// Returns a text such as `exhibitor on lxzk02`.
   package var description: String { "\(component.rawValue) on \(node)" }
 }
 
-/// Contains the health of one node and its components.
+/// The health of one node and its components.
 package struct NodeHealth: Hashable, Sendable {
   package var node: NodeName
   package var role: NodeRole
   package var machine: NodeObservation.Machine
-  /// This is the name of the node's hypervisor. It is empty if the cluster has only one hypervisor,
-  /// or if the node has no VM.
+  /// The hypervisor's name, which is empty if the cluster has only one or the node has no VM.
   package var hypervisor: String
-  /// This is the fault of the hypervisor host, if any, that affects this node.
   package var hostFault: HostFault?
-  /// This is the ZooKeeper server's mode. It is nil on agents, and if the server is not serving.
+  /// The ZooKeeper server's mode, or nil if none is serving on this node.
   package var zooKeeper: ZooKeeperResponse.Mode?
-  /// This is true if the node gave a conclusive report on its ZooKeeper, even if ZooKeeper is down.
+  /// Whether the node gave a conclusive report on its ZooKeeper, even if ZooKeeper is down.
   var hasZooKeeperReport = false
-  /// This is true if the node's ZooKeeper is the leader or a standalone server.
   package var leadsZooKeeper: Bool { zooKeeper == .leader || zooKeeper == .standalone }
-  /// These components are running, but are waiting for a quorum of masters.
+  /// The components that run, but wait for a quorum of masters.
   var waitsForQuorum: Set<HealthComponent> = []
-  /// This is true if the node's ZooKeeper has loaded its data, with or without a quorum.
+  /// Whether the node's ZooKeeper has loaded its data, with or without a quorum.
   package var runsZooKeeper: Bool { zooKeeper != nil || waitsForQuorum.contains(.exhibitor) }
-  /// This is true if the `connectivity` check fails because of a blocked path to a master.
+  /// Whether the `connectivity` check fails because of a blocked path to a master.
   var isCutOffFromMaster = false
-  /// This is the state of the master's replicas of the Mesos log, CockroachDB and etcd, or nil if
-  /// the node is not a master.
+  /// The state of a master's replicas of the Mesos log, CockroachDB and etcd.
   var replicas: Replicas?
-  /// This is true if the node's replica of the Mesos log is empty. It is nil unless the node is a
-  /// master that responded.
+  /// Whether the replica of the Mesos log is empty, or nil unless this is a master that responded.
   package var hasEmptyReplica: Bool? { replicas?.isLogEmpty }
   package var units = NodeUnits()
-  /// This is the time from connecting to receiving the report. It is nil if the node did not
-  /// respond.
+  /// The time from connecting to receiving the report, if one arrived.
   package var took: Duration?
-  /// The components are in troubleshooting order.
+  /// The components, in troubleshooting order.
   package var components: [ComponentHealth]
 
-  /// Describes the installed DC/OS version and configuration, such as `1.11.2
-  /// (dcos-config--setup_1f…)`. It is nil if DC/OS is not installed or the node did not respond.
+  /// The installed version and configuration, such as `1.11.2 (dcos-config--setup_1f…)`, or nil if
+  /// DC/OS is not installed or the node did not respond.
   package var release: String?
 
-  /// This is the DC/OS configuration that is active on the node. It is nil unless that
-  /// configuration may differ from the one that dcosforge has recorded.
+  /// The active DC/OS configuration, or nil unless it may differ from the recorded one.
   package var active: ActiveConfiguration?
-  /// This is the number of agents that Mesos lists. It is nil unless the node is the Mesos leader
-  /// and reported that number.
+  /// The number of agents that Mesos lists, if this node is the leader and reported it.
   package var listedAgents: Int?
   package var leadsMesos = false
 
-  /// This is true if the node's hypervisor could not be queried.
   var hasUnreachableHypervisor: Bool { if case .unknown = machine { true } else { false } }
 
-  /// Returns the worst state among the components that are not ignored.
+  /// The worst state among the components that are not ignored.
   package var state: HealthState {
     components.lazy.map { $0.state == .ignored ? .ok : $0.state }.max() ?? .unknown
   }
@@ -151,8 +132,7 @@ package struct NodeHealth: Hashable, Sendable {
     components.first { $0.component == component }
   }
 
-  /// Evaluates the observation of a node. `version` is the DC/OS version that the cluster file
-  /// specifies.
+  /// Evaluates the observation of a node. `version` is the one in the cluster file.
   init(
     _ seen: NodeObservation, of node: NodeSpec, version: DCOSVersion, _ clocks: ClockComparison
   ) {
@@ -202,8 +182,7 @@ package struct NodeHealth: Hashable, Sendable {
     attributeUnknownChecks()
   }
 
-  /// Records a result derived from other nodes' reports, unless the component's own check found
-  /// something worse.
+  /// Records a result from other nodes' reports, unless the component's own result is worse.
   mutating func add(_ observation: Observation, to component: HealthComponent) {
     guard let index = components.firstIndex(where: { $0.component == component }),
       components[index].state <= observation.state
@@ -229,8 +208,7 @@ package struct NodeHealth: Hashable, Sendable {
     add(.worst(of: [own] + runs), to: .otherUnits)
   }
 
-  /// For each check that a slow node did not finish, replaces the message with the number of checks
-  /// that the node did complete.
+  /// Replaces the evidence of a slow node's unfinished checks with the number that it completed.
   private mutating func markSlow() {
     let parts = components.indices.filter { ![.machine, .ssh].contains(components[$0].component) }
     let missing = parts.filter {
@@ -243,8 +221,7 @@ package struct NodeHealth: Hashable, Sendable {
     }
   }
 
-  /// Attributes the unknown checks to the VM, address or SSH failure that made the node
-  /// unreachable.
+  /// Attributes the unknown checks to the failure that made the node unreachable.
   private mutating func attributeUnknownChecks() {
     guard let barrier = components.first(where: { $0.component <= .ssh && $0.state == .fail })
     else {
@@ -258,8 +235,8 @@ package struct NodeHealth: Hashable, Sendable {
 }
 
 extension ClusterHealth {
-  /// Summarizes how many masters have a serving ZooKeeper, and which one is the leader. A master
-  /// that may be running but could not be queried counts as unknown.
+  /// A summary of the serving ZooKeeper servers and their leader. A master that may be running but
+  /// could not be queried counts as unknown.
   package var zooKeeperSummary: String {
     let masters = nodes.filter { $0.role == .master }
     let serving = masters.count { $0.zooKeeper != nil }

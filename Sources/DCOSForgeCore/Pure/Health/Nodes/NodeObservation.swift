@@ -2,23 +2,20 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Combines the hypervisor's view of one node with the node's own health report, taken at the same
-/// time.
+/// The hypervisor's view of a node and the node's own health report, taken at the same time.
 package struct NodeObservation: Sendable {
-  /// Describes what the hypervisor has under the name of the node's domain.
+  /// The hypervisor's view of the node's domain.
   package enum Machine: Hashable, Sendable {
-    /// The libvirt domain with the node's name belongs to this cluster, and is in the given state.
+    /// A domain that belongs to this cluster.
     case domain(DomainRecord.State)
     case absent
-    /// A domain with this name exists, but lacks this cluster's metadata.
+    /// A domain with the node's name, but without this cluster's metadata.
     case foreign
-    /// The node runs on an existing machine that dcosforge did not create.
+    /// A machine that dcosforge did not create.
     case existing
-    /// The hypervisor could not be queried, for the given reason.
+    /// A machine whose hypervisor could not be queried, with the reason.
     case unknown(String)
 
-    /// Returns `running`, `paused`, `shutoff`, `crashed`, `absent`, `foreign`, `existing` or
-    /// `unknown`.
     package var word: String {
       switch self {
       case .domain(let state): state.rawValue
@@ -30,15 +27,13 @@ package struct NodeObservation: Sendable {
     }
   }
 
-  /// Records the timing of one health request by the workstation's clock, in milliseconds since
-  /// 1970.
+  /// The times of one health request by the workstation's clock, in milliseconds since 1970.
   package struct Exchange: Hashable, Sendable {
-    /// This is when the SSH connection attempt started.
+    /// The start of the SSH connection attempt.
     package var began: Int64
-    /// This is when the workstation sent the health script to the node over the open SSH
-    /// connection.
+    /// The time at which the health script was sent over the open connection.
     package var sent: Int64
-    /// This is when the health script's complete output had arrived.
+    /// The time at which the script's output was complete.
     package var received: Int64
 
     package init(began: Int64, sent: Int64, received: Int64) {
@@ -49,39 +44,31 @@ package struct NodeObservation: Sendable {
   }
 
   package var machine: Machine
-  /// This is the hypervisor's name in the cluster file. It is empty if the cluster has only one
-  /// hypervisor, or if the node has no VM.
+  /// The hypervisor's name, which is empty if the cluster has only one or the node has no VM.
   package var hypervisor = ""
-  /// This is true if the link of the VM's network interface is set to down in libvirt.
+  /// Whether the link of the VM's interface is set to down in libvirt.
   package var isLinkDown = false
-  /// This is the fault of the hypervisor host, if any, that affects this node.
   package var hostFault: HostFault?
   /// The libvirt network that dcosforge created for the node, or nil if it uses the host's bridge.
   package var network: NetworkSpec?
-  /// Contains the node's health report, or the error that prevented reading it.
   package var reading: Result<HealthReport, ForgeError>
-  /// These timestamps record the SSH exchange that fetched the node's health report, and are nil if
-  /// no report arrived.
+  /// The times of the request, or nil if no report arrived.
   package var exchange: Exchange?
-  /// Lists the IP addresses that the other nodes and the hypervisor associate with this machine.
-  /// The hypervisor is queried only if SSH cannot reach the node.
+  /// The addresses that the other nodes and the hypervisor associate with this machine. The
+  /// hypervisor is queried only if SSH cannot reach the node.
   package var knownAddresses: [IPv4Address]
-  /// Describes an address conflict that involves this node, or is nil if there is none. Either
-  /// another machine uses this node's address, or this node uses another node's.
+  /// A description of a conflict over this node's address, or over another's that it uses.
   var addressConflict: String?
-  /// These are the addresses of all nodes that are checked together with this one, in ascending
-  /// order.
+  /// The addresses of all nodes that are checked together with this one, in ascending order.
   var clusterAddresses: [IPv4Address] = []
 
-  /// This is true if nothing responds at the node's address. A refused login, a throttled
-  /// connection or a changed host key counts as a response.
+  /// Whether nothing responds at the node's address, not even to refuse a login.
   package var isSilent: Bool {
     guard case .failure(let error) = reading, error.category == .unreachable else { return false }
     return ![.loginRefused, .sshThrottled, .hostKeyChanged].contains(error.code)
   }
 
-  /// Returns the DC/OS version on the node, or nil if none is installed or the version is
-  /// unsupported.
+  /// The DC/OS version on the node, or nil if none is installed or it is unsupported.
   var release: DCOSVersion? {
     guard case .success(let reading) = reading,
       let release = DCOSVersion(reading.installation.release ?? ""), release.isSupported
@@ -99,9 +86,9 @@ package struct NodeObservation: Sendable {
     self.knownAddresses = knownAddresses
   }
 
-  /// Returns the bounds, in milliseconds, on how far the node's clock is ahead of the
-  /// workstation's. The bounds hold because the health script, which reads the node's clock, starts
-  /// after the workstation sends it and finishes before the workstation receives its output.
+  /// The bounds on how far the node's clock is ahead of the workstation's, in milliseconds. They
+  /// hold because the health script reads the clock after the workstation sends it and before the
+  /// workstation receives its output.
   var clockOffset: ClosedRange<Int64>? {
     guard case .success(let reading) = reading, let time = reading.time, let exchange else {
       return nil

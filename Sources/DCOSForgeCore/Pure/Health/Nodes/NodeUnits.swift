@@ -3,17 +3,17 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Why a unit does not do its duty.
+/// The reason why a unit does not do its duty.
 package enum UnitCondition: Hashable, Sendable {
-  /// systemd is starting or stopping it.
+  /// A unit that systemd is starting or stopping.
   case starting
-  /// Someone stopped it, and systemd will not start it.
+  /// A unit that someone stopped, and that systemd will not start.
   case stopped
-  /// Its last start failed, and systemd will try again.
+  /// A unit whose last start failed, and that systemd will try again.
   case failing
-  /// Its last start failed, and systemd will not try again before its timer fires, if it has one.
+  /// A unit whose last start failed, and that only its timer, if it has one, will start again.
   case failed
-  /// Its file is masked, missing or invalid.
+  /// A unit whose file is masked, missing or invalid.
   case unloadable
 }
 

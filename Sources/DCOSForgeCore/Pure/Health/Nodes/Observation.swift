@@ -1,12 +1,11 @@
 import ForgeModel
 
-/// Represents the result of one health probe, with its state, a description of what was seen, and
-/// any known fault codes.
+/// The result of one health probe.
 struct Observation {
   var state: HealthState
   var seen: String
   var codes: [FaultCode]
-  /// These systemd units caused the health check to warn or fail.
+  /// The units that caused the warning or failure.
   var units: [String] = []
   /// The mount point of the file system that is short of space or inodes.
   var mount: String?
@@ -48,7 +47,6 @@ struct Observation {
     return observation
   }
 
-  /// Returns the observation with a fault code added, unless its state is OK.
   func coded(_ code: FaultCode?) -> Observation {
     var observation = self
     if state != .ok, let code { observation.codes.append(code) }

@@ -2,23 +2,20 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Explains why a failing check may only need more time.
+/// A reason why a failing check may only need more time.
 package enum Startup: Sendable {
-  /// The component counts as starting because its own systemd unit has just started. A unit in a
-  /// crash loop looks the same.
+  /// A recent start of the component's own unit. A crash loop looks the same.
   case own
-  /// The component counts as starting because the node has just booted, or because a service that
-  /// it depends on has just started.
+  /// A recent boot of the node, or start of a service on which the component depends.
   case dependency
 
-  /// A service counts as starting for this long. Exhibitor alone takes a minute, and Mesos,
+  /// The time for which a service counts as starting. Exhibitor alone takes a minute, and Mesos,
   /// Mesos-DNS and Marathon then start one after another.
   static let seconds: Int64 = 240
-  /// A unit that fails within this many seconds of its start is in a crash loop. A Mesos master
-  /// aborts after 60 s.
+  /// The time within which a unit in a crash loop fails. A Mesos master aborts after 60 s.
   static let loopSeconds: Int64 = 120
 
-  /// These faults appear temporarily during any normal startup.
+  /// The faults that appear temporarily during a normal startup.
   package static let faults: Set<FaultCode> = [
     .nodeSilent, .sshdStopped, .clockUnsynchronised, .clockInaccurate, .dockerFails, .dockerStuck,
     .exhibitorStarting, .exhibitorDown, .zooKeeperHangs, .noZooKeeperLeader, .mesosMasterDown,
@@ -33,8 +30,7 @@ extension Remedy {
 }
 
 extension HealthReport {
-  /// Returns the seconds since the component's most recently started unit started, or nil if none
-  /// of its units has a process.
+  /// Returns the seconds since the last of the component's units started, if any has a process.
   func age(of component: HealthComponent, on role: NodeRole) -> Int64? {
     component.units(for: role).compactMap { ages[$0] }.min()
   }
@@ -46,7 +42,6 @@ extension NodeHealth {
     self[component]?.units.contains { [.stopped, .failed].contains(units.conditions[$0]) } == true
   }
 
-  /// Returns whether a unit of the chosen components has started within ``Startup/seconds``.
   private func hasJustStarted(_ isChosen: (HealthComponent) -> Bool) -> Bool {
     components.contains { check in
       check.state != .ignored && isChosen(check.component)
@@ -82,8 +77,7 @@ extension NodeHealth {
 }
 
 extension ClusterHealth {
-  /// Returns the reason why a failing check may still be starting up, or nil if nothing suggests
-  /// that.
+  /// Returns why a failing check may still be starting, if anything suggests that.
   package func startup(of component: HealthComponent, on name: NodeName) -> Startup? {
     nodes.first { $0.node == name }?
       .startup(of: component, masters: nodes.filter { $0.role == .master })

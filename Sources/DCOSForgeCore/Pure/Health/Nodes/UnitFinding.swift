@@ -2,7 +2,7 @@ import ForgeDCOS
 import ForgeModel
 package import ForgeNodeProtocol
 
-/// What the state and the journal of the unit behind a failed check say together.
+/// The conclusion from the state and the journal of the unit behind a failed check.
 package struct UnitFinding: Sendable {
   private let check: ComponentHealth
   private let node: NodeHealth
@@ -59,7 +59,6 @@ package struct UnitFinding: Sendable {
     return check.unit.flatMap { fault?.advising(on: $0, condition, of: node) } ?? fault
   }
 
-  /// Returns at most `limit` lines of the journal that show the fault.
   package func evidence(limit: Int) -> [LogEntry] {
     guard let journal else { return [] }
     if condition == .stopped { return journal.entries.filter(\.isFromSystemd).suffix(1) }

@@ -1,8 +1,7 @@
 package import ForgeNodeProtocol
 
-/// The lines of one unit's journal that speak of its present state. Those are the lines of its
-/// latest start. While systemd has only just restarted a unit that failed, they are those of the
-/// start that failed.
+/// The lines of a unit's journal that concern its present state. They are those of its latest start
+/// or, just after systemd has restarted it, those of the start that failed.
 package struct UnitJournal: Sendable {
   /// Words from the fatal error messages of glog, Mesos, Go, Erlang and other programs.
   private static let fatalWords = ["EXIT with status", "panic:", "FATAL", "fatal", "Kernel pid"]
@@ -14,9 +13,9 @@ package struct UnitJournal: Sendable {
     "Using config: ", "JMX enabled by default", "only one server specified", "] INFO ",
     "Failed to connect to localhost port 2181",
   ]
-  /// What systemd logs for each process that outlives its unit, as Mesos's executors do.
+  /// The messages for each process that outlives its unit, as Mesos's executors do.
   private static let noise = ["remains running", "left-over process", "unclean termination"]
-  /// What `ping`, `curl` and DC/OS's `bootstrap` print if what a unit waits for is not there.
+  /// The messages of `ping`, `curl` and DC/OS's `bootstrap` when a unit waits in vain.
   private static let waits = [
     "ping: ", "100% packet loss", "curl: (", "ZooKeeper not ", "to exhibitor", "exhibitor status",
     "and 1 leader", "Connection refused", "Connection time-out", "JWKS retrieval failed",

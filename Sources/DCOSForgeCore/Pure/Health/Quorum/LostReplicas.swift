@@ -1,15 +1,13 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// Describes a cluster in which so many masters have an empty Mesos replicated log that the rest
-/// cannot form a quorum. Mesos never recovers from this by itself. An empty replica catches up only
-/// from a quorum, and a new log starts only if all replicas are empty (`src/log/recover.cpp` of
-/// Apache Mesos).
+/// A loss of so many replicas of Mesos's log that the rest cannot form a quorum. Mesos never
+/// recovers from this by itself: an empty replica catches up only from a quorum, and a new log
+/// starts only if all replicas are empty (`src/log/recover.cpp` of Apache Mesos).
 package struct LostReplicas: Hashable, Sendable {
   package var lost: [NodeName]
   package var survivors: [NodeName]
-  /// This is the number of masters for which it is unknown whether they still have the Mesos
-  /// replicated log.
+  /// The number of masters that may or may not still have the log.
   package var unknown: Int
   private var quorum: Int
 
@@ -22,10 +20,9 @@ package struct LostReplicas: Hashable, Sendable {
     guard masters.count - lost.count < quorum, !survivors.isEmpty else { return nil }
   }
 
-  /// Returns the masters that must receive a copy of a surviving replica of the Mesos log. They are
-  /// just enough to form a quorum together with the surviving replicas. That quorum has to include
-  /// every survivor, so Mesos recovers the latest entry that any of them has. The remaining masters
-  /// catch up from that quorum.
+  /// The masters that must receive a copy of a surviving replica. They are just enough to form a
+  /// quorum with the survivors. That quorum has to include every survivor, so Mesos recovers the
+  /// latest entry that any of them has. The remaining masters catch up from it.
   package var recipients: [NodeName] { Array(lost.prefix(quorum - survivors.count)) }
 
   package var description: String {
@@ -33,8 +30,7 @@ package struct LostReplicas: Hashable, Sendable {
     return "the replicated log is lost on \(list(lost)), and survives only on \(list(survivors))"
   }
 
-  /// Marks the masters that lost their log as the cause of the outage, and the other masters as
-  /// waiting for a quorum.
+  /// Marks the masters that lost their log as the cause, and the others as waiting for a quorum.
   func annotate(_ nodes: inout [NodeHealth]) {
     for index in nodes.indices where nodes[index].role == .master {
       guard lost.contains(nodes[index].node) else {

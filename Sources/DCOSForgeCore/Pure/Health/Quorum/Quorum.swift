@@ -2,50 +2,39 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Contains the ZooKeeper and Exhibitor reports from all masters in one polling round.
+/// The ZooKeeper and Exhibitor reports of all masters in one polling round.
 package struct QuorumRound: Hashable, Sendable {
-  /// Maps each master to its report, or to the error that prevented it.
   package var readings: [NodeName: Result<QuorumReport, ForgeError>]
 
   package init(_ readings: [NodeName: Result<QuorumReport, ForgeError>]) {
     self.readings = readings
   }
 
-  /// Returns the errors of the masters that could not be queried, sorted by master name.
   package var failures: [ForgeError] {
     readings.sorted { $0.key < $1.key }.compactMap {
       if case .failure(let error) = $0.value { error } else { nil }
     }
   }
 
-  /// Returns the error of a master on which the quorum probe itself failed, provided that no master
-  /// has reported its state. Otherwise the result is nil.
+  /// The error of a master on which the probe itself failed, provided that no master has reported.
   package var scriptFailure: ForgeError? {
     failures.count == readings.count ? failures.first { $0.category == .step } : nil
   }
 }
 
-/// States whether one polling round verifies the ZooKeeper quorum.
+/// The verdict of one polling round on the ZooKeeper quorum.
 ///
-/// The quorum is verified if all of these conditions are met:
-///
-/// - Every master has reported.
-/// - All masters see the same single leader and all other servers as followers, or the only master
-///   is standalone.
-/// - Exhibitor on every master lists exactly the planned servers, all serving, with that same
-///   leader.
-///
-/// ZooKeeper itself needs only a majority, but DC/OS needs more. See ``rule(for:)``.
+/// The quorum is verified if every master has reported, all see the same single leader with all
+/// other servers as followers (or the only master is standalone), and every Exhibitor lists exactly
+/// the planned servers, all serving, with that leader. ZooKeeper itself needs only a majority, but
+/// DC/OS needs more. See ``rule(for:)``.
 package enum QuorumEvaluation: Hashable, Sendable {
-  /// Describes one condition for the quorum that is not yet met.
+  /// A condition for the quorum that is not yet met.
   package struct Reason: Hashable, Sendable, CustomStringConvertible {
-    /// This is the master that keeps the quorum from being verified, or nil if the problem concerns
-    /// the ensemble as a whole.
+    /// The master at fault, or nil if the problem concerns the whole ensemble.
     package var master: NodeName?
-    /// This describes what was last observed that keeps the quorum from being verified.
     package var seen: String
 
-    /// This is the code of the known fault that was observed, or nil if there is none.
     package var code: FaultCode?
 
     package init(_ master: NodeName?, _ seen: String, code: FaultCode? = nil) {
@@ -57,10 +46,9 @@ package enum QuorumEvaluation: Hashable, Sendable {
     package var description: String { master.map { "\($0): \(seen)" } ?? seen }
   }
 
-  /// The quorum is verified. `evidence` has one line for each master that describes its state.
+  /// A verified quorum, with one line of evidence for each master.
   case proved(leader: NodeName, evidence: [String])
-  /// The quorum is not verified. The reasons are never empty, and the most likely cause comes
-  /// first.
+  /// An unverified quorum, with at least one reason and the most likely cause first.
   case notYet([Reason])
 
   package init(_ round: QuorumRound, masters: [NodeSpec]) {
@@ -74,8 +62,8 @@ package enum QuorumEvaluation: Hashable, Sendable {
     }
   }
 
-  /// Returns one sentence that explains why all masters must be serving before an agent is
-  /// installed. The source is `dcos_internal_utils/exhibitor.py` of DC/OS 1.11.2 to 2.2.1.
+  /// Returns a sentence on why all masters must be serving before an agent is installed. The source
+  /// is `dcos_internal_utils/exhibitor.py` of DC/OS 1.11.2 to 2.2.1.
   package static func rule(for version: DCOSVersion) -> String {
     switch version.masterStart {
     case .allMasters:
@@ -92,8 +80,7 @@ package enum QuorumEvaluation: Hashable, Sendable {
 }
 
 extension QuorumRound {
-  /// Returns the ZooKeeper leader if every master sees all servers serving under that leader, and
-  /// nil otherwise. Exhibitor's view is ignored.
+  /// Returns the leader under which every master sees all servers serving, ignoring Exhibitor.
   fileprivate func zooKeeperLeader(of masters: [NodeSpec]) -> NodeName? {
     var leaders = Set<NodeName>()
     for observer in masters {
@@ -107,18 +94,14 @@ extension QuorumRound {
   }
 }
 
-/// Computes a ``QuorumEvaluation``, which gives either the reasons why the quorum is not verified
-/// or the state of each master.
 struct QuorumEvaluator {
   let masters: [NodeSpec]
-  /// This is the single ZooKeeper leader that the masters agree on, which ``reasons(_:)``
-  /// determines.
+  /// The leader on which the masters agree, as ``reasons(_:)`` determines it.
   private(set) var leader: NodeSpec?
 
   init(masters: [NodeSpec]) { self.masters = masters }
 
-  /// Returns the reasons why one round of polling the masters does not verify the quorum, or an
-  /// empty list if it does.
+  /// Returns the reasons, if any, why the round does not verify the quorum.
   mutating func reasons(_ round: QuorumRound) -> [QuorumEvaluation.Reason] {
     var reasons: [QuorumEvaluation.Reason] = []
     var readings: [(observer: NodeSpec, reading: QuorumReport)] = []
@@ -148,8 +131,7 @@ struct QuorumEvaluator {
     return reasons + leaders(readings)
   }
 
-  /// Returns the problems that the masters observe with one ZooKeeper server, with one entry for
-  /// each distinct response.
+  /// Returns one problem for each distinct bad response that the masters get from a server.
   private func zooKeeper(
     _ server: NodeSpec, _ readings: [(observer: NodeSpec, reading: QuorumReport)]
   ) -> [(weight: Int, reason: QuorumEvaluation.Reason)] {
@@ -219,8 +201,7 @@ struct QuorumEvaluator {
     }
   }
 
-  /// Returns the reasons why ZooKeeper and Exhibitor do not agree on a single leader. It also sets
-  /// `leader`.
+  /// Sets `leader`, and returns the reasons why ZooKeeper and Exhibitor do not agree on one.
   private mutating func leaders(
     _ readings: [(observer: NodeSpec, reading: QuorumReport)]
   ) -> [QuorumEvaluation.Reason] {
@@ -262,8 +243,7 @@ struct QuorumEvaluator {
     }
   }
 
-  /// Returns one line for each master that describes its state, to be recorded in the run's
-  /// journal.
+  /// Returns one line on each master's state, for the run's journal.
   func evidence(_ round: QuorumRound, leader: NodeSpec) -> [String] {
     let count = masters.count
     let by = count == 1 ? "by itself" : "by all \(count) masters"
@@ -278,30 +258,26 @@ struct QuorumEvaluator {
   }
 }
 
-/// Decides when a run may stop waiting for the ZooKeeper quorum.
+/// A gate that opens when a run may stop waiting for the ZooKeeper quorum.
 ///
-/// The gate opens once enough consecutive polling rounds have verified the quorum, and ZooKeeper
-/// has kept its leader for a stability period. A single round is not enough, because it can catch
-/// an ensemble just before it falls apart. The stability period starts when ZooKeeper itself
-/// reports serving, because Exhibitor notices that up to 30 s later. The period is waived if all
-/// servers joined the ensemble long ago.
+/// Enough consecutive rounds must verify the quorum, and ZooKeeper must keep its leader for a
+/// stability period, because a single round can catch an ensemble just before it falls apart. The
+/// period starts when ZooKeeper itself reports serving, which Exhibitor notices up to 30 s later.
+/// It is waived if all servers joined the ensemble long ago.
 package struct QuorumGate: Hashable, Sendable {
   package enum State: Hashable, Sendable {
-    /// The run must keep waiting for the quorum. `good` counts the consecutive polling rounds that
-    /// verified it, and `seen` lists the problems in the last round.
+    /// A closed gate, with the number of consecutive good rounds and the last round's problems.
     case awaiting(good: Int, seen: [QuorumEvaluation.Reason])
-    /// The quorum is stable, so the run may continue. `evidence` describes each master in the last
-    /// polling round.
+    /// An open gate, with each master's state in the last round.
     case open(leader: NodeName, evidence: [String])
   }
 
   package let masters: [NodeSpec]
-  /// This many consecutive polling rounds must verify the quorum before the run may continue.
+  /// The number of consecutive rounds that must verify the quorum.
   package let needed: Int
-  /// This is the number of consecutive polling rounds that have verified the quorum so far.
+  /// The number of consecutive rounds that have verified it so far.
   package private(set) var good = 0
-  /// All ZooKeeper servers must have been serving under the same leader, in every polling round,
-  /// for at least this long.
+  /// The time for which all servers must have been serving under the same leader.
   private let stability: Duration
   private var leader: NodeName?
   private var stableSince = Duration.zero
@@ -312,8 +288,6 @@ package struct QuorumGate: Hashable, Sendable {
     self.stability = stability
   }
 
-  /// Processes one polling round, and returns whether the run must keep waiting for the quorum.
-  /// `time` is the interval during which the round was read.
   package mutating func feed(_ round: QuorumRound, readDuring time: ClosedRange<Duration>) -> State
   {
     let current = round.zooKeeperLeader(of: masters)

@@ -2,36 +2,33 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Decides whether a command may take down a master without costing ZooKeeper, the Mesos log,
-/// CockroachDB or etcd its quorum. It also determines the order in which to take masters down.
+/// The rules for taking masters down without costing ZooKeeper, the Mesos log, CockroachDB or etcd
+/// its quorum.
 package struct QuorumGuard: Sendable {
-  /// Describes a master's status in the ZooKeeper ensemble.
+  /// A master's status in the ZooKeeper ensemble.
   package enum Standing: Hashable, Sendable {
-    /// DC/OS setup never finished on the master, so it has no data to lose.
+    /// A master on which DC/OS setup never finished, so that it has no data to lose.
     case neverInstalled
-    /// The master is or was a member of the ZooKeeper ensemble, but is not verified to be serving.
-    /// The associated value gives the reason.
+    /// A present or former member that is not verified to be serving, with the reason.
     case unproved(String)
-    /// The master's ZooKeeper is serving as a follower, and the ensemble has exactly one leader.
+    /// A follower in an ensemble with exactly one leader.
     case follows
-    /// The master's ZooKeeper is the ensemble's only leader.
+    /// The ensemble's only leader.
     case leads
 
     package var isServing: Bool { self == .follows || self == .leads }
   }
 
-  /// The masters are in the order of the cluster file.
+  /// The masters, in the order of the cluster file.
   package let masters: [(name: NodeName, standing: Standing)]
-  /// This is true if the masters form an ensemble, or may have formed one in the past.
+  /// Whether the masters form an ensemble, or may have formed one in the past.
   private let isEnsemble: Bool
-  /// Maps each master to the state of its Mesos log, CockroachDB and etcd replicas. A master
-  /// without an entry is judged only by its ZooKeeper status.
+  /// The state of each master's replicas. A master without an entry is judged only by ZooKeeper.
   private let replicas: [NodeName: Replicas]
   /// The masters that count as not serving only because of Mesos, while their ZooKeeper serves.
   private var lackingOnlyMesos: Set<NodeName> = []
 
-  /// Creates a guard that decides which masters may be taken down, from each master's ZooKeeper
-  /// status in `standings`. A master without an entry counts as not verified to be serving.
+  /// Creates a guard in which a master without a standing is not verified to be serving.
   package init(
     _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true,
     replicas: [NodeName: Replicas] = [:]
@@ -41,8 +38,8 @@ package struct QuorumGuard: Sendable {
     self.replicas = replicas
   }
 
-  /// Creates a guard that decides which masters may be taken down during a rolling change. A master
-  /// counts as serving only if the given components are healthy.
+  /// Creates a guard for a rolling change, in which a master serves only if `components` are
+  /// healthy.
   package init(
     _ masters: [NodeSpec], health: ClusterHealth,
     requiring components: [HealthComponent] = HealthComponent.quorum
@@ -61,8 +58,7 @@ package struct QuorumGuard: Sendable {
       }.map(\.node))
   }
 
-  /// Returns true if the ensemble may have a quorum. This is the case if any master sees a serving
-  /// ZooKeeper, or if a failed probe script leaves that unknown.
+  /// Returns whether any master sees a serving ZooKeeper, or a failed probe leaves that unknown.
   package static func mayBeServing(_ round: QuorumRound) -> Bool {
     if round.scriptFailure != nil { return true }
     return round.readings.values.contains { reading in
@@ -71,10 +67,10 @@ package struct QuorumGuard: Sendable {
     }
   }
 
-  /// Determines each master's status from one polling round. A master is serving if every reporting
-  /// master sees it serve, and they all see a single leader. The reports of the masters to be wiped
-  /// are ignored, so that a broken master cannot block its own replacement. They do count if all
-  /// masters are to be wiped.
+  /// Determines each master's standing from one round. A master is serving if every reporting
+  /// master sees it serve, and they all see a single leader. Unless all masters are to be wiped,
+  /// the reports of those that are do not count, so that a broken master cannot block its own
+  /// replacement.
   package static func standings(
     _ masters: [NodeSpec], wiping going: [NodeName], _ round: QuorumRound
   ) -> [NodeName: Standing] {
@@ -110,8 +106,8 @@ package struct QuorumGuard: Sendable {
     return standings
   }
 
-  /// Returns the refusal to wipe these nodes together, or nil if every replicated store would
-  /// survive or no ensemble exists.
+  /// Returns the refusal to wipe the nodes together, or nil if every replicated store would survive
+  /// or no ensemble exists.
   package func refusal(wiping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
     let nodes = Set(nodes)
     // A master whose setup never finished contributes nothing to a quorum, so it is not counted.
@@ -149,8 +145,7 @@ package struct QuorumGuard: Sendable {
       ?? replicationRefusal(master, spec)
   }
 
-  /// Returns an error that refuses to stop these masters, or nil if a majority keeps serving
-  /// without them.
+  /// Returns the refusal to stop the masters, or nil if a majority keeps serving without them.
   package func refusal(stopping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
     // Skip a replicated store in which none of the masters to be stopped is voting, because
     // stopping them cannot affect its quorum.
@@ -160,14 +155,12 @@ package struct QuorumGuard: Sendable {
     return majorityRefusal(without: nodes, in: stores, spec)
   }
 
-  /// Returns the refusal to restart this master now, or nil if restarting it is safe.
   package func refusal(restarting master: NodeName, of spec: ClusterSpec) -> ForgeError? {
     majorityRefusal(without: [master], in: ReplicatedStore.allCases, spec)
       ?? secondMasterRefusal(master, spec) ?? rejoinRefusal(master, spec)
   }
 
-  /// Explains why losing a single master could break the cluster, or returns nil if the cluster
-  /// would survive the loss of any one.
+  /// Explains why losing a single master could break the cluster, if it could.
   package func singlePointOfFailure(of spec: ClusterSpec) -> String? {
     guard masters.count > 1 else { return "there is only one master" }
     let refusals = masters.compactMap { name, _ in
@@ -187,22 +180,19 @@ package struct QuorumGuard: Sendable {
       + (others.isEmpty ? "" : "; likewise for \(others.nodeSet)")
   }
 
-  /// Returns the problem that blocks upgrading this master, or nil if there is none. All other
-  /// masters must be serving, even if this one is not. CockroachDB and etcd count only if the
-  /// components that were passed to the initializer as `requiring` cover them, because the upgrade
-  /// may be introducing these stores.
+  /// Returns the problem that blocks upgrading the master. All others must be serving, even if this
+  /// one is not. CockroachDB and etcd count only if the initializer's `requiring` covers them,
+  /// because the upgrade may be introducing them.
   package func blocker(upgrading master: NodeName) -> String? {
     problems(in: [.zooKeeper, .mesosLog]) { $0 != master }.first ?? blockedPaths.first
   }
 
-  /// Returns one line for each pair of masters in which the first cannot reach the second's
-  /// replicated stores.
+  /// One line for each pair of masters in which one cannot reach the other's replicated stores.
   package var blockedPaths: [String] {
     blockedPaths(among: masters.map(\.name), in: ReplicatedStore.allCases)
   }
 
-  /// Returns one line for each selected master that is not voting in at least one of the given
-  /// replicated stores.
+  /// Returns one line for each chosen master that is not voting in one of the stores.
   private func problems(
     in stores: [ReplicatedStore] = ReplicatedStore.allCases, on isChosen: (NodeName) -> Bool
   ) -> [String] {
@@ -243,8 +233,6 @@ package struct QuorumGuard: Sendable {
     return nil
   }
 
-  /// Returns one line for each pair of these masters in which the first cannot reach the second on
-  /// the stores' ports.
   private func blockedPaths(among names: [NodeName], in stores: [ReplicatedStore]) -> [String] {
     names.flatMap { source in
       names.compactMap { target -> String? in
@@ -319,8 +307,7 @@ package struct QuorumGuard: Sendable {
 
   private func isHealthy(_ master: NodeName) -> Bool { problems { $0 == master }.isEmpty }
 
-  /// Returns true if this master and at least one other have lost the Mesos log, while another
-  /// master still has it.
+  /// Returns whether this master and another have lost the Mesos log, while a third still has it.
   private func awaitsLogCopy(_ master: NodeName) -> Bool {
     let others = replicas.filter { $0.key != master }.map(\.value.isLogEmpty)
     return replicas[master]?.isLogEmpty == true && others.contains(true) && others.contains(false)
@@ -332,17 +319,15 @@ package struct QuorumGuard: Sendable {
     ]
   }
 
-  /// Returns the masters in the order that causes the fewest elections when they are taken down one
-  /// by one. Masters that are not serving come first, then followers, then the Mesos leader, and
-  /// the ZooKeeper leader last.
+  /// Returns the masters in the order that causes the fewest elections as they go down one by one:
+  /// those that are not serving, the followers, the Mesos leader, and the ZooKeeper leader.
   package func order(mesosLeader: NodeName?) -> [NodeName] {
     masters.enumerated().map { index, master in
       (rank: (master.standing.rank, master.name == mesosLeader ? 1 : 0, index), name: master.name)
     }.sorted { $0.rank < $1.rank }.map(\.name)
   }
 
-  /// Returns a command line that wipes the masters one at a time, starting with those that are not
-  /// serving and ending with the leader.
+  /// Returns a command that wipes the masters one at a time, with the leader last.
   private static func order(_ going: [(name: NodeName, standing: Standing)]) -> AdvisedCommand {
     var command = AdvisedCommand.dcosforge()
     command.steps = going.enumerated().sorted {
@@ -362,8 +347,7 @@ package struct QuorumGuard: Sendable {
 }
 
 extension QuorumGuard.Standing {
-  /// This orders the masters for a rolling restart, in which those with a lower rank are taken down
-  /// first.
+  /// The position in a rolling restart, in which the lowest rank goes down first.
   fileprivate var rank: Int {
     switch self {
     case .neverInstalled, .unproved: 0
@@ -374,8 +358,7 @@ extension QuorumGuard.Standing {
 }
 
 extension ClusterHealth {
-  /// Explains why losing a single master could break the cluster, or returns nil if the cluster
-  /// would survive the loss of any one.
+  /// Explains why losing a single master could break the cluster, if it could.
   package func singlePointOfFailure(of spec: ClusterSpec) -> String? {
     QuorumGuard(spec.nodes(.master), health: self).singlePointOfFailure(of: spec)
   }

@@ -2,15 +2,13 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Lists the data stores that the masters replicate among themselves. Each store has its own
-/// quorum.
+/// A data store that the masters replicate among themselves, with a quorum of its own.
 enum ReplicatedStore: String, CaseIterable, Sendable {
   case zooKeeper = "the ZooKeeper ensemble"
   case mesosLog = "Mesos's replicated log"
   case cockroachDB = "CockroachDB"
   case etcd
 
-  /// Returns the ports that the store needs between masters.
   var ports: [ClusterPort] {
     switch self {
     case .zooKeeper: [.zooKeeperElection, .zooKeeperQuorum, .zooKeeperClient]
@@ -21,30 +19,25 @@ enum ReplicatedStore: String, CaseIterable, Sendable {
   }
 }
 
-/// Describes the state of one master's replicas of the Mesos log, CockroachDB and etcd, regardless
-/// of ignored checks. The master's systemd units determine which stores it has, because masters run
-/// different DC/OS versions during an upgrade.
+/// The state of one master's replicas of the Mesos log, CockroachDB and etcd, regardless of ignored
+/// checks. Its units determine which stores it has, because masters run different DC/OS versions
+/// during an upgrade.
 package struct Replicas: Hashable, Sendable {
-  /// Maps each replicated store whose replica on this master does not count toward the quorum to
-  /// the reason why.
+  /// The reason for each replica that does not count toward its store's quorum.
   var problems: [ReplicatedStore: String] = [:]
-  /// This is true if the master's replica of the Mesos log is empty. It is nil if the master did
-  /// not respond or DC/OS is not installed.
+  /// Whether the Mesos log is empty, or nil if the master did not respond or lacks DC/OS.
   var isLogEmpty: Bool?
-  /// Explains why CockroachDB's ranges are not verified to be fully replicated. It is nil if no
-  /// problem was found.
+  /// The reason, if any, why CockroachDB's ranges are not verified to be fully replicated.
   var underReplication: String?
-  /// Maps each other node to the ports on it that this master cannot reach.
+  /// The ports that this master cannot reach on each other node.
   var blocked: [NodeName: [ClusterPort]] = [:]
 
-  /// Returns a copy that keeps only the blocked ports, because all other problems of a master's
-  /// replicas may resolve by themselves.
+  /// A copy with only the blocked ports, because all other problems may resolve by themselves.
   package var pathsOnly: Replicas { Replicas(blocked: blocked) }
 
-  /// This value stands in for the replicas of a master whose wipe has begun, and which cannot be
-  /// queried because its host key was replaced. Its Mesos log is assumed to be empty, as it may
-  /// have been when the wipe began, so that the quorum safety check does not block the wipe
-  /// halfway.
+  /// A stand-in for a master whose wipe has begun, and which cannot be queried because its host key
+  /// was replaced. Its Mesos log is assumed to be empty, as it may have been when the wipe began,
+  /// so that the quorum check does not block the wipe halfway.
   package static let wiped = Replicas(isLogEmpty: true)
 
   static let unverifiedPaths = "its paths to the other masters are not verified"
@@ -84,8 +77,8 @@ extension Replicas {
 }
 
 extension HealthReport {
-  /// This is true if the Mesos log is empty on disk and the master is not voting. Both are checked
-  /// because a running master keeps voting after its files were deleted.
+  /// Whether the Mesos log is empty on disk and the master is not voting. A running master keeps
+  /// voting after its files were deleted.
   fileprivate var isLogEmpty: Bool? {
     guard installation.state == "installed" else { return nil }
     return hasEmptyReplica && masterMetrics?.isLogRecovered != true
@@ -93,7 +86,7 @@ extension HealthReport {
 }
 
 extension HealthComponent {
-  /// A master needs these components to be part of a quorum. An upgrade checks them even if the
+  /// The components that a master needs to be part of a quorum. An upgrade checks them even if the
   /// cluster file ignores them.
   package static let quorum: [HealthComponent] = [.exhibitor, .mesosMaster]
 }
@@ -103,8 +96,7 @@ extension ClusterHealth {
     nodes.reduce(into: [:]) { $0[$1.node] = $1.replicas }
   }
 
-  /// Describes the first problem with these components or with ZooKeeper on a master, or returns
-  /// nil if there is none.
+  /// Describes a master's first problem with the components or with ZooKeeper.
   package func problem(on master: NodeSpec, in components: [HealthComponent]) -> String? {
     let node = nodes.first { $0.node == master.name }
     guard let node else { return "\(master.name): was not queried" }

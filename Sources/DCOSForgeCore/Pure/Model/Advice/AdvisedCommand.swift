@@ -1,7 +1,7 @@
 /// A command that a message advises: its arguments, and the host on which it runs. Its
 /// ``description`` is the line to paste into the shell that started dcosforge.
 package struct AdvisedCommand: Hashable, Sendable, Codable {
-  /// What runs the arguments. The raw values appear in JSON.
+  /// The program that runs the arguments. The raw values appear in JSON.
   package enum Runner: String, Sendable, Codable {
     case dcosforge, workstation
     /// `dcosforge exec`, on the node that `host` names, or on all nodes if it is empty.
@@ -12,7 +12,7 @@ package struct AdvisedCommand: Hashable, Sendable, Codable {
     case libvirt
     /// A shell on the host of the libvirt URI in `host`.
     case hypervisor
-    /// The only argument is a whole line, as the journals of 0.4.0 and earlier hold it.
+    /// A whole line as the only argument, as the journals of 0.4.0 and earlier hold it.
     case recorded
   }
 

@@ -1,12 +1,11 @@
-/// What an ``AdvisedCommand`` must know of the running command to act on the same cluster, as the
-/// same user.
+/// The context that an ``AdvisedCommand`` needs to act on the same cluster, as the same user.
 package struct AdvisedOptions: Sendable {
   @TaskLocal package static var current = AdvisedOptions()
 
   /// The options to add, such as `[["-c", "lab.yaml"]]`, by the words of each command's name.
   private let commands: [[String]: [[String]]]
-  /// Returns the cluster, or nil until the cluster file has been read. Without this closure, no
-  /// command for a node gets `sudo`.
+  /// A closure that returns the cluster, or nil until the cluster file has been read. Without it,
+  /// no command for a node gets `sudo`.
   package let cluster: (@Sendable () -> ClusterSpec?)?
   package var isRoot = true
   package var packageManager = PackageManager.apt

@@ -19,8 +19,7 @@ extension Remedy {
   package static let renameCluster = Remedy.edit(
     "for a cluster of your own, choose another name and subnet, as with init --name and --cidr")
 
-  /// These remedies apply when the cluster's keys are missing. None of them erases data, because
-  /// the cluster may belong to someone else.
+  /// The remedies for missing keys. None erases data, because the cluster may be someone else's.
   package static let missingKeyRemedies: [Remedy] = [
     .external(.changeArguments, "run as the user who created the cluster"), selectStateDirectory,
     renameCluster,
@@ -41,8 +40,7 @@ extension Remedy {
       to: "discard the saved memory, as a power cut would, so that the VM boots from its disks")
   }
 
-  /// This remedy advises replacing a VM on which DC/OS is partially installed, because DC/OS has no
-  /// uninstaller.
+  /// The remedy for a partial installation of DC/OS, which has no uninstaller.
   package static let replaceVM = Remedy.run("repair --auto", to: "replace the VM")
 
   package static let reimageMachine = Remedy.external(
@@ -64,7 +62,6 @@ extension Remedy {
     .run(["wipe", agents, "--keep-data-disks"], to: purpose, erasing: "the system disk")
   }
 
-  /// Returns the remedy of reading what `component` has logged on a node.
   package static func readLogs(of component: String, on node: NodeName) -> Remedy {
     .run(["logs", node, "--component", component], to: "find the cause")
   }
@@ -96,8 +93,8 @@ extension [Remedy] {
     }
     return left.isEmpty ? [.external(.fixNode, "check the machine with your own tools")] : left
   }
-  /// Returns these remedies with `wipe --keep-data-disks` suggested before each full wipe of the
-  /// node, if the node is an agent VM with data disks.
+  /// Returns the remedies with `wipe --keep-data-disks` before each full wipe of an agent VM that
+  /// has data disks.
   package func keepingDataDisks(of node: NodeSpec) -> [Remedy] {
     guard node.role.isAgent, node.existing == nil, !node.size.dataDisks.isEmpty else { return self }
     return flatMap { $0 == .wipe("\(node.name)") ? [.reimage("\(node.name)"), $0] : [$0] }

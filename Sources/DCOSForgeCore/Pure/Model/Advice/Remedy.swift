@@ -3,25 +3,23 @@
 /// operator repeats the command that advised it.
 package struct Remedy: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
-    /// The operator runs dcosforge.
+    /// A run of dcosforge.
     case run
-    /// The operator repeats the same command with these options added.
+    /// A repetition of the same command, with these options added.
     case retry(options: ArgumentList)
-    /// The operator undoes an edit of the cluster file, or of a file that it refers to.
+    /// The reversal of an edit of the cluster file, or of a file that it refers to.
     case revert
-    /// The operator makes a new edit to the cluster file, or to a file that it refers to.
+    /// A new edit of the cluster file, or of a file that it refers to.
     case edit
-    /// The operator acts outside dcosforge.
     case external(ExternalAction)
-    /// The operator applies the manual fix of the known fault with this ID.
+    /// The manual fix of the known fault with this ID.
     case fix(String)
   }
 
   package var action: Action
-  /// The purpose is an imperative clause that says what the remedy does. It may be empty if the
-  /// remedy is a command.
+  /// An imperative clause that says what the remedy does. It may be empty for a command.
   package var purpose: String
-  /// This describes the data that the remedy destroys, and is empty if it destroys none.
+  /// The data that the remedy destroys, or an empty string.
   package var erases = ""
 
   /// The command that carries the remedy out, or nil if no single command does.
@@ -107,8 +105,7 @@ package enum ExternalAction: String, CaseIterable, Sendable {
   case detachDevice = "detach-device"
   case stopDomain = "stop-domain"
   case undefineDomain = "undefine-domain"
-  /// The operator must move a conflicting domain, network, pool or file that does not belong to the
-  /// cluster.
+  /// Moving aside a conflicting domain, network, pool or file that is not the cluster's.
   case moveForeignObject = "move-foreign-object"
   case changeArguments = "change-arguments"
   case useOtherTool = "use-other-tool"

@@ -3,8 +3,7 @@ package enum CloudImage: String, CaseIterable, Sendable {
   case centOS7 = "centos-7"
   case rocky8 = "rocky-8"
 
-  /// This is the image's download URL and checksum, which must never change. With a different
-  /// checksum, every existing node would have to be reimaged.
+  /// The URL and checksum, which must never change, or every existing node would need reimaging.
   package var source: ArtifactSource {
     switch self {
     // This is CentOS 7.9. Four unrelated projects agree on the checksum; upstream publishes it in

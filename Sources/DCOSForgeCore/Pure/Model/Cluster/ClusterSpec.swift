@@ -1,13 +1,11 @@
-/// The desired cluster as described by the cluster file, validated and with all defaults filled in.
+/// The cluster that the cluster file describes, validated and with all defaults filled in.
 package struct ClusterSpec: Hashable, Sendable {
-  /// The name is also used for the cluster's libvirt objects and its state directory. It is a
-  /// lowercase DNS label, except that it may contain underscores.
+  /// The name of the cluster, its libvirt objects and its state directory. It is a lowercase DNS
+  /// label, except that it may contain underscores.
   package var name: String
-  /// The ID distinguishes clusters that have the same name. Cluster files written before dcosforge
-  /// 0.4.0 have no ID.
+  /// The ID that tells clusters of the same name apart. Files from before 0.4.0 have none.
   package var id: String?
-  /// The hypervisors are in cluster file order. An imported cluster has none; any other has at
-  /// least one.
+  /// The hypervisors, in file order. Only an imported cluster has none.
   package var hypervisors: [HypervisorSpec]
   package var network: NetworkSpec
   package var image: ImageSpec
@@ -18,11 +16,11 @@ package struct ClusterSpec: Hashable, Sendable {
   package var time: TimeSpec
   package var limits: LimitSpec
   package var parallel: ParallelSpec
-  /// These health checks do not affect the cluster's health, and are named as `status` shows them.
+  /// The checks that do not affect the cluster's health, named as `status` shows them.
   package var ignoredChecks: [String] = []
-  /// These are the settings of an imported cluster, or nil for a cluster that dcosforge installs.
+  /// The settings of an imported cluster, or nil for one that dcosforge installs.
   package var imported: ImportedSpec?
-  /// The nodes are in cluster file order.
+  /// The nodes, in file order.
   package var nodes: [NodeSpec] { didSet { index = NodeIndex(nodes) } }
   private var index: NodeIndex
 
@@ -48,38 +46,33 @@ package struct ClusterSpec: Hashable, Sendable {
 
   package func nodes(_ role: NodeRole) -> [NodeSpec] { index.byRole[role] ?? [] }
 
-  /// The members are the nodes that run DC/OS: the masters and agents, in cluster file order.
+  /// The nodes that run DC/OS.
   package var members: [NodeSpec] { nodes.filter { $0.role != .bootstrap } }
 
   package func node(_ name: NodeName) -> NodeSpec? { index.places[name].map { nodes[$0] } }
 
-  /// The nodes' DNS domain is the one configured for the network, or else ``defaultDomain``.
   package var domain: String { network.domain ?? defaultDomain }
 
-  /// The cluster's default DNS domain is `<name>.internal`, with underscores replaced by hyphens.
-  /// ICANN reserves the top-level domain `internal` for private use.
+  /// The default DNS domain, under `internal`, which ICANN reserves for private use.
   package var defaultDomain: String {
     String(name.map { $0 == "_" ? "-" : $0 }) + ".internal"
   }
 
-  /// Returns the text that dcosforge stores on a machine that it did not create, to record which
-  /// cluster and node the machine belongs to. A cluster is identified by its name and its masters'
-  /// addresses. An imported cluster uses its ID instead of the addresses, because masters behind a
-  /// load balancer get new addresses when they are replaced.
+  /// Returns the text that marks an existing machine as a node of this cluster. A cluster is
+  /// identified by its name and its masters' addresses. An imported one uses its ID instead of the
+  /// addresses, because masters behind a load balancer get new ones when they are replaced.
   package func claim(of node: NodeName) -> String {
     let id = imported.flatMap { $0.clusterID == ImportedSpec.unknownID ? nil : $0.clusterID }
     return id.map { "\(name) \(node) \($0)" } ?? claimByMasters(of: node)
   }
 
-  /// Returns the ownership text for a machine that dcosforge did not create, in the form `CLUSTER
-  /// NODE MASTER_IP,MASTER_IP,…`. dcosforge up to commit f3c29dd wrote this form on imported nodes
-  /// too.
+  /// Returns the claim in the form `CLUSTER NODE MASTER_IP,MASTER_IP,…`, which dcosforge up to
+  /// commit f3c29dd wrote on imported nodes too.
   package func claimByMasters(of node: NodeName) -> String {
     "\(name) \(node) \(nodes(.master).map(\.address.description).joined(separator: ","))"
   }
 
-  /// Returns whether `claim`, the ownership text stored on a machine that dcosforge did not create,
-  /// identifies that machine as the given node of this cluster.
+  /// Returns whether the claim on an existing machine identifies it as the given node.
   package func accepts(claim: String, of node: NodeName) -> Bool {
     let prefix = "\(name) \(node) "
     guard claim != self.claim(of: node) else { return true }
@@ -89,21 +82,19 @@ package struct ClusterSpec: Hashable, Sendable {
     }
   }
 
-  /// These nodes run on machines that dcosforge did not create, and are in cluster file order.
+  /// The nodes on machines that dcosforge did not create, in file order.
   package var existingNodes: [NodeSpec] { index.existing }
 
-  /// This is the bootstrap node. It can be nil only for an imported cluster.
+  /// The bootstrap node, which only an imported cluster may lack.
   package var bootstrap: NodeSpec? { nodes(.bootstrap).first }
 
-  /// Nodes download DC/OS from this URL, at which the bootstrap node serves `genconf/serve`. The
-  /// URL contains no password, so messages can show it.
+  /// The URL of `genconf/serve` on the bootstrap node. It has no password, so messages can show it.
   package var bootstrapURL: String {
     bootstrap.map { "http://\($0.address):\(dcos.port)" }
       ?? ArtifactSource(imported?.bootstrapURL ?? "").place
   }
 
-  /// Returns the concurrency limits, with defaults derived from the hosts' CPUs. `hosts` is keyed
-  /// by hypervisor name.
+  /// Returns the limits, with defaults from the CPUs of `hosts`, which is keyed by hypervisor name.
   package func parallel(on hosts: [String: HostFacts]) -> ParallelSpec {
     var parallel = parallel
     let emulates = hypervisors.contains { hypervisor in
@@ -115,8 +106,7 @@ package struct ClusterSpec: Hashable, Sendable {
   }
 }
 
-/// An index for the node lookups that every step performs. Scanning all nodes each time would take
-/// quadratic time.
+/// An index for the node lookups of every step, which would otherwise take quadratic time.
 private struct NodeIndex: Hashable, Sendable {
   let places: [NodeName: Int]
   let byRole: [NodeRole: [NodeSpec]]
@@ -131,35 +121,32 @@ private struct NodeIndex: Hashable, Sendable {
 
 package struct HypervisorSpec: Hashable, Sendable {
   package enum Accelerator: String, CaseIterable, Sendable {
-    /// VMs use KVM if the host is verified to support it, and QEMU's emulation otherwise.
+    /// KVM if the host is verified to support it, and QEMU's emulation otherwise.
     case auto
-    /// VMs use KVM even if the host does not appear to support it.
+    /// KVM, even if the host does not appear to support it.
     case kvm
     case emulation
   }
 
-  /// The name comes from the cluster file, and is empty if the file has a single, unnamed
-  /// hypervisor.
+  /// The name in the cluster file, which is empty for a single, unnamed hypervisor.
   package var name = ""
   package var uri = "qemu:///system"
   package var accelerator = Accelerator.auto
-  /// This is the storage pool's directory on the host, or nil to use the default.
+  /// The storage pool's directory on the host, or nil for the default.
   package var poolPath: String?
-  /// If true, the VMs may use more memory than the host has free.
+  /// Whether the VMs may use more memory than the host has free.
   package var allowsOvercommit = false
-  /// The nodes attach to this bridge of the host. If nil, they use the bridge that the network
-  /// settings name.
+  /// The host's bridge for the nodes, or nil for the one that the network settings name.
   package var bridge: String?
-  /// If true, no new VMs are created on this hypervisor.
+  /// Whether the hypervisor is closed to new VMs.
   package var isClosed = false
-  /// The cluster may use at most this much memory on this hypervisor. If nil, it may use all memory
-  /// that is free.
+  /// The most memory that the cluster may use here, or nil for all that is free.
   package var capacity: ByteCount?
-  /// The weight sets this hypervisor's share of the VMs, relative to the other hypervisors.
+  /// The hypervisor's share of the VMs, relative to the others.
   package var weight = 1
-  /// If true, an unencrypted libvirt connection to a remote host is allowed.
+  /// Whether an unencrypted libvirt connection to a remote host is allowed.
   package var trustsNetwork = false
-  /// If true, the VMs start when the host boots. If nil, libvirt's setting is left unchanged.
+  /// Whether the VMs start when the host boots, or nil to leave libvirt's setting unchanged.
   package var autostart: Bool?
 
   package init() {}
@@ -175,34 +162,31 @@ package struct HypervisorSpec: Hashable, Sendable {
 
 package struct NetworkSpec: Hashable, Sendable {
   package enum Mode: String, CaseIterable, Sendable {
-    /// dcosforge creates a libvirt network that reaches the outside through NAT on the host.
+    /// A libvirt network that reaches the outside through NAT on the host.
     case nat
-    /// dcosforge creates a libvirt network with no route to the outside.
+    /// A libvirt network with no route to the outside.
     case isolated
-    /// The nodes use a bridge that already exists on the host, and dcosforge creates no network.
+    /// A bridge that already exists on the host, for which dcosforge creates no network.
     case bridge
   }
 
-  /// This names the libvirt network or, in bridge mode, the host's bridge.
+  /// The name of the libvirt network or, in bridge mode, of the host's bridge.
   package var name: String
   package var mode: Mode
   package var cidr: IPv4Network
-  /// In NAT mode, the nodes' default gateway is the host's own address.
+  /// The nodes' default gateway, which in NAT mode is the host's own address.
   package var gateway: IPv4Address
-  /// Nodes use these resolvers until DC/OS takes over DNS. If the list is empty, they use the
-  /// gateway.
+  /// The nodes' resolvers until DC/OS takes over DNS. If there are none, they use the gateway.
   package var resolvers: [IPv4Address]
-  /// The nodes' DNS domain is lowercase. If nil, the cluster's default domain is used.
+  /// The nodes' DNS domain in lowercase, or nil for the cluster's default.
   package var domain: String?
 
-  /// These are the name servers that must respond: the configured resolvers, or else the gateway.
-  /// In bridge mode the gateway is not used, because it may not be a name server.
+  /// The name servers that must respond. In bridge mode, the gateway may not be one.
   package var nameServers: [IPv4Address] {
     resolvers.isEmpty && mode != .bridge ? [gateway] : resolvers
   }
 
-  /// These are the resolvers that a VM actually uses: the gateway if none is configured, or else
-  /// the first three, which is the limit in resolv.conf(5).
+  /// The resolvers that a VM actually uses. resolv.conf(5) allows at most three.
   package var guestResolvers: [IPv4Address] {
     resolvers.isEmpty ? [gateway] : Array(resolvers.prefix(3))
   }
@@ -222,14 +206,12 @@ package struct NetworkSpec: Hashable, Sendable {
 
 /// A file on the workstation or at a URL, with its expected checksum.
 package struct ArtifactSource: Hashable, Sendable {
-  /// The location is an absolute path, or an `http`, `https` or `file` URL.
+  /// An absolute path, or an `http`, `https` or `file` URL.
   package var location: String
-  /// The checksum is nil if the operator gave none.
   package var sha256: SHA256Sum?
-  /// This URL is downloaded if no file exists at ``location``.
+  /// The URL to download if no file exists at ``location``.
   package var fallbackURL: String?
-  /// The download from ``fallbackURL`` must have this checksum, unless the operator gave
-  /// ``sha256``.
+  /// The checksum of the download from ``fallbackURL``, unless ``sha256`` is set.
   package var fallbackSHA256: SHA256Sum?
 
   package init(_ location: String, sha256: SHA256Sum? = nil) {
@@ -237,7 +219,7 @@ package struct ArtifactSource: Hashable, Sendable {
     self.sha256 = sha256
   }
 
-  /// This is the location for use in messages, without a URL's user, password and query.
+  /// The location for messages, without a URL's user, password and query.
   package var place: String {
     guard isRemote else { return location }
     let scheme = location.hasPrefix("https") ? "https://" : "http://"
@@ -246,8 +228,7 @@ package struct ArtifactSource: Hashable, Sendable {
     return scheme + (authority.lastIndex(of: "@").map { rest[rest.index(after: $0)...] } ?? rest)
   }
 
-  /// Replaces the query and fragment of each URL in the text, up to the next whitespace, with `?…`.
-  /// A query may contain a token under any parameter name.
+  /// Replaces each URL's query and fragment with `?…`, because any parameter may hold a token.
   package static func withoutQueries(_ text: String) -> String {
     text.replacing(/(https?:\/\/[^\s?#]*)[?#]\S*/) { "\($0.1)?…" }
   }
@@ -256,17 +237,15 @@ package struct ArtifactSource: Hashable, Sendable {
 }
 
 package struct ImageSpec: Hashable, Sendable {
-  /// This published image is downloaded if no file exists at the default source path.
+  /// The published image to download if no file exists at the default source path.
   package var name: CloudImage?
-  /// This OS image must be in qcow2 format and include cloud-init.
+  /// The OS image, which must be in qcow2 format and include cloud-init.
   package var source: ArtifactSource
-  /// This is the path of a kernel on the hypervisor host, for direct boot. If nil, VMs boot from
-  /// their disks.
+  /// The path of a kernel on the hypervisor host for direct boot, or nil to boot from the disk.
   package var kernel: String?
-  /// This is the path of an initial RAM disk on the hypervisor host, for direct boot.
+  /// The path of an initial RAM disk on the hypervisor host, for direct boot.
   package var initrd: String?
-  /// This kernel command line is used only when libvirt boots a kernel directly, without the
-  /// image's boot loader.
+  /// The kernel's command line, for direct boot only.
   package var kernelArguments: String?
 
   package init(source: ArtifactSource) { self.source = source }
@@ -274,20 +253,19 @@ package struct ImageSpec: Hashable, Sendable {
 
 package struct DCOSSpec: Hashable, Sendable {
   package var version: DCOSVersion
-  /// The installer is the `dcos_generate_config.sh` of this DC/OS version.
+  /// The `dcos_generate_config.sh` of this version.
   package var installer: ArtifactSource
-  /// This is the absolute path of the local directory that contains `ip-detect` and `cluster.yaml`
-  /// (or `config.yaml`).
+  /// The absolute path of the local directory with `ip-detect` and `cluster.yaml` or `config.yaml`.
   package var genconf: String
-  /// The bootstrap node serves the installation files on this port.
+  /// The port on which the bootstrap node serves the installation files.
   package var port: Int = 8080
-  /// The bootstrap node runs this Docker image to serve the installation files.
+  /// The Docker image that serves the installation files.
   package var nginxImage = "nginx:1.25"
-  /// This is a `docker save` archive of ``nginxImage``. If nil, the bootstrap node pulls the image.
+  /// A `docker save` archive of ``nginxImage``, or nil to pull the image.
   package var nginxArchive: ArtifactSource?
-  /// This is the region name for Mesos fault domains, or nil to configure none.
+  /// The region for Mesos fault domains, or nil to configure none.
   package var region: String?
-  /// If true, nodes unpack the DC/OS packages ahead of time, before `dcos_install.sh` runs.
+  /// Whether nodes unpack the DC/OS packages before `dcos_install.sh` runs.
   package var stagesPackages = true
 
   package init(version: DCOSVersion, installer: ArtifactSource, genconf: String) {
@@ -298,16 +276,15 @@ package struct DCOSSpec: Hashable, Sendable {
 }
 
 package struct SSHSpec: Hashable, Sendable {
-  /// This SSH user must be root or have passwordless sudo.
+  /// The user, who must be root or have passwordless sudo.
   package var user = "root"
   package var port = 22
-  /// These additional public keys may log in, and are in authorized_keys format.
+  /// The additional public keys that may log in, in authorized_keys format.
   package var authorizedKeys: [String] = []
 
   package init() {}
 
-  /// Returns the SSH settings for one node. A machine that dcosforge did not create may have its
-  /// own user and port.
+  /// Returns the settings for a node. An existing machine may have its own user and port.
   package func login(of node: NodeSpec) -> SSHSpec {
     var login = self
     login.user = node.existing?.user ?? user
@@ -315,8 +292,7 @@ package struct SSHSpec: Hashable, Sendable {
     return login
   }
 
-  /// Returns whether the login user is known to be root. The result is false for an imported node
-  /// whose user is left to ssh_config.
+  /// Returns whether the user is known to be root, which is not so if ssh_config decides.
   package func isRoot(on node: NodeSpec) -> Bool {
     if let imported = node.existing?.login { return imported.user == "root" }
     return login(of: node).user == "root"
@@ -326,7 +302,7 @@ package struct SSHSpec: Hashable, Sendable {
 package struct PackageSpec: Hashable, Sendable {
   /// A yum repository that dcosforge writes to nodes.
   package struct Repository: Hashable, Sendable {
-    /// The repository's ID is used as both the section name and the name of its `.repo` file.
+    /// The name of both the section and the `.repo` file.
     package var id: String
     package var baseURL: String
     package var checksSignatures: Bool
@@ -340,15 +316,14 @@ package struct PackageSpec: Hashable, Sendable {
     }
   }
 
-  /// If this list is empty, dcosforge adds only Docker's CentOS repository.
+  /// The repositories to add. If there are none, only Docker's CentOS repository is added.
   package var repositories: [Repository] = []
-  /// If true, the image's own repositories are disabled while ``repositories`` are used.
+  /// Whether the image's own repositories are disabled while ``repositories`` are used.
   package var replacesRepositories = false
   package var dockerPackage = "docker-ce"
-  /// Docker is pinned to this version. Docker 18.09 passes the preflight checks of every DC/OS
-  /// release since 1.11.0.
+  /// The pinned version. Docker 18.09 passes the preflight checks of every DC/OS since 1.11.0.
   package var dockerVersion = "18.09.9"
-  /// Enterprise Linux 8 nodes get this Docker version, or ``dockerVersion`` if this is nil.
+  /// The Docker version for Enterprise Linux 8, or nil for ``dockerVersion``.
   package var el8DockerVersion: String?
 
   package init() {}
@@ -356,13 +331,12 @@ package struct PackageSpec: Hashable, Sendable {
 
 package struct TimeSpec: Hashable, Sendable {
   package enum Server: Hashable, Sendable {
-    /// The bootstrap node acts as the NTP server, using its own clock, which suits networks with no
-    /// outside access.
+    /// The bootstrap node with its own clock, for networks with no outside access.
     case bootstrap
     case host(String)
   }
 
-  /// If this list is empty, nodes keep the image's own time configuration.
+  /// The NTP servers. If there are none, nodes keep the image's own time configuration.
   package var servers: [Server] = []
 
   package init() {}
@@ -370,35 +344,32 @@ package struct TimeSpec: Hashable, Sendable {
 
 /// The timeouts for every wait in a run.
 package struct LimitSpec: Hashable, Sendable {
-  /// This timeout runs from starting a domain until SSH login works and cloud-init has finished.
+  /// The time from starting a domain until SSH login works and cloud-init has finished.
   package var boot: Duration = .seconds(600)
-  /// This timeout covers synchronizing a node's clock. chronyd needs seconds, but ntpd may need
-  /// more than 15 minutes.
+  /// The time to synchronize a clock. chronyd needs seconds, but ntpd may need over 15 minutes.
   package var timeSync: Duration = .seconds(300)
-  /// This timeout covers installing packages, Docker and settings on one node.
+  /// The time to install packages, Docker and settings on one node.
   package var prerequisites: Duration = .seconds(1200)
-  /// This timeout covers the operator's scripts for one phase on one node.
+  /// The time for the scripts of one phase on one node.
   package var scripts: Duration = .seconds(1200)
-  /// This timeout covers the upload of one artifact.
+  /// The time to upload one artifact.
   package var transfer: Duration = .seconds(3600)
-  /// This timeout covers `dcos_generate_config.sh`, whose first run unpacks and loads a large
-  /// image.
+  /// The time for `dcos_generate_config.sh`, whose first run unpacks and loads a large image.
   package var generate: Duration = .seconds(1800)
-  /// This timeout covers DC/OS's own preflight checks on one node.
+  /// The time for DC/OS's own preflight checks on one node.
   package var preflight: Duration = .seconds(300)
-  /// This timeout covers `dcos_install.sh` on one node.
+  /// The time for `dcos_install.sh` on one node.
   package var install: Duration = .seconds(1800)
-  /// This timeout runs from installing the masters until the ZooKeeper quorum is verified. DC/OS's
+  /// The time from installing the masters until the ZooKeeper quorum is verified. DC/OS's
   /// documentation allows up to 15 minutes.
   package var quorum: Duration = .seconds(1200)
-  /// This timeout runs from installing an agent until the Mesos leader lists it.
+  /// The time from installing an agent until the Mesos leader lists it.
   package var join: Duration = .seconds(900)
-  /// This timeout covers waiting for every component to be healthy.
+  /// The time for every component to become healthy.
   package var health: Duration = .seconds(900)
-  /// This timeout covers connecting to one node and receiving one response during a health check.
+  /// The time for a health check to connect to one node and receive one response.
   package var answer: Duration = .seconds(10)
-  /// This timeout covers a guest's shutdown. It is long because systemd gives each unit 90 s to
-  /// stop, and emulated guests are slow.
+  /// The time for a guest to shut down. systemd gives each unit 90 s, and emulated guests are slow.
   package static let powerOff = Duration.seconds(300)
 
   package init() {}

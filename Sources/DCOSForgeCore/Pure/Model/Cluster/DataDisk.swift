@@ -11,7 +11,7 @@ package struct DataDisk: Hashable, Sendable {
   package var mount: String
   package var size: ByteCount
   package var fileSystem: FileSystem
-  /// This names an existing libvirt storage pool, or is nil for the cluster's own pool.
+  /// The name of an existing storage pool, or nil for the cluster's own.
   package var pool: String?
 
   package init(mount: String, size: ByteCount, fileSystem: FileSystem = .ext4, pool: String? = nil)
@@ -22,22 +22,20 @@ package struct DataDisk: Hashable, Sendable {
     self.pool = pool
   }
 
-  /// The guest finds the disk by this serial number, which virtio limits to 20 characters.
+  /// The serial number by which the guest finds the disk. virtio limits it to 20 characters.
   package var serial: String {
     "data-" + SHA256Sum(hashing: Array(mount.utf8)).description.prefix(8)
   }
 
   private var settings: String { "\(size) \(fileSystem.rawValue)" + (pool.map { " \($0)" } ?? "") }
 
-  /// Formats the disks for the VM's metadata, such as `/data 9GiB xfs fast`. Returns nil if there
-  /// are no disks.
+  /// Formats the disks, if any, for the VM's metadata, such as `/data 9GiB xfs fast`.
   package static func text(_ disks: [DataDisk]) -> String? {
     let entries = disks.sorted { $0.mount < $1.mount }.map { "\($0.mount) \($0.settings)" }
     return entries.isEmpty ? nil : entries.joined(separator: ", ")
   }
 
-  /// Parses a list of data disks as stored in a VM's metadata, with entries such as `/data 9GiB xfs
-  /// fast`. Malformed entries are skipped.
+  /// Parses the result of ``text(_:)``, skipping malformed entries.
   static func list(in text: String) -> [DataDisk] {
     text.split(separator: ",").compactMap { entry in
       let words = entry.split(separator: " ").map(String.init)
@@ -49,8 +47,7 @@ package struct DataDisk: Hashable, Sendable {
     }
   }
 
-  /// Describes, disk by disk, the differences between two lists of data disks in the text form that
-  /// a VM's metadata stores.
+  /// Describes the differences between two results of ``text(_:)``, disk by disk.
   static func changes(from old: String, to new: String) -> String {
     let old = list(in: old)
     let new = list(in: new)

@@ -1,11 +1,10 @@
 /// A change that was made on nodes outside dcosforge.
 package struct Drift: Codable, Hashable, Sendable, CustomStringConvertible {
   package var nodes: [String]
-  /// Each entry shows the recorded value and then the active one, such as `dns_search: a.de →
-  /// b.de`.
+  /// The recorded and the active values, such as `dns_search: a.de → b.de`.
   package var changes: [String]
 
-  /// Groups nodes that have identical changes, ordering the groups by their first node.
+  /// Groups nodes with identical changes, in the order of each group's first node.
   package static func grouping(_ changes: [(node: NodeName, changes: [String])]) -> [Drift] {
     var places: [[String]: Int] = [:]
     var all: [Drift] = []
@@ -23,7 +22,7 @@ package struct Drift: Codable, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension [String] {
-  /// This joins the first five strings, followed by a count of the remaining ones.
+  /// The first five strings, followed by a count of the rest.
   package var brief: String {
     prefix(5).joined(separator: ", ") + (count > 5 ? " and \(count - 5) more" : "")
   }

@@ -6,16 +6,15 @@ package struct ImportedSpec: Hashable, Sendable {
     case open, enterprise
   }
 
-  /// This is the content of `/var/lib/dcos/cluster-id` on the masters, or ``unknownID``.
+  /// The content of `/var/lib/dcos/cluster-id` on the masters, or ``unknownID``.
   package var clusterID: String
   package var variant: Variant
-  /// The cluster's original bootstrap node serves the installation files at this URL.
+  /// The URL at which the original bootstrap node serves the installation files.
   package var bootstrapURL: String?
-  /// All nodes share these SSH login settings, in which the host is left empty.
+  /// The SSH settings that all nodes share, with an empty host.
   package var login: OperatorLogin
 
-  /// This placeholder stands in for the cluster ID, which masters do not have until their first
-  /// quorum.
+  /// A stand-in for the cluster ID, which masters do not have until their first quorum.
   package static let unknownID = "unknown"
 
   package init(
@@ -29,22 +28,20 @@ package struct ImportedSpec: Hashable, Sendable {
   }
 }
 
-/// The settings for logging in with the operator's own OpenSSH client. The operator's ssh_config
-/// decides every value that is nil.
+/// The settings for the operator's own OpenSSH client. ssh_config decides those that are nil.
 package struct OperatorLogin: Hashable, Sendable {
-  /// The host is a name, an address, or an ssh_config alias.
+  /// A name, an address, or an ssh_config alias.
   package var host = ""
   package var user: String?
   package var port: Int?
   package var identityFile: String?
-  /// This value is passed to `ssh -J`.
+  /// The value for `ssh -J`.
   package var jumpHost: String?
-  /// This value is passed to `ssh -F`.
+  /// The value for `ssh -F`.
   package var configFile: String?
 
   package init() {}
 
-  /// Returns a copy of these settings for another host.
   package func at(_ host: String, user: String? = nil, port: Int? = nil) -> OperatorLogin {
     var login = self
     login.host = host
@@ -57,7 +54,7 @@ package struct OperatorLogin: Hashable, Sendable {
     return login
   }
 
-  /// These are the arguments for `ssh`, ending with the host.
+  /// The arguments for `ssh`, ending with the host.
   package var arguments: [String] {
     let options: [(flag: String, value: String?)] = [
       ("-F", configFile), ("-i", identityFile), ("-J", jumpHost), ("-l", user),

@@ -1,14 +1,14 @@
 package enum NodeRole: String, CaseIterable, Sendable, Hashable {
-  /// The bootstrap node generates and serves the installation files, and does not run DC/OS itself.
+  /// The node that generates and serves the installation files, and does not run DC/OS itself.
   case bootstrap
-  /// A master runs ZooKeeper, the Mesos master, Marathon and the rest of the control plane.
+  /// A node that runs ZooKeeper, the Mesos master, Marathon and the rest of the control plane.
   case master
-  /// A private agent runs tasks, and is not reachable from outside the cluster.
+  /// A node that runs tasks, and is not reachable from outside the cluster.
   case agent
-  /// A public agent runs tasks that are exposed outside the cluster.
+  /// A node that runs tasks that are exposed outside the cluster.
   case publicAgent = "public_agent"
 
-  /// DC/OS and its documentation use these other names for the roles.
+  /// The other names that DC/OS and its documentation use for the roles.
   package static let aliases: [String: NodeRole] = [
     "slave": .agent, "private_agent": .agent, "slave_public": .publicAgent,
     "agent_public": .publicAgent,
@@ -21,7 +21,7 @@ package enum NodeRole: String, CaseIterable, Sendable, Hashable {
     self = role
   }
 
-  /// `dcos_install.sh` takes this argument for the role. It is nil for the bootstrap node.
+  /// The role's argument for `dcos_install.sh`.
   package var installerArgument: String? {
     switch self {
     case .bootstrap: nil
@@ -38,7 +38,6 @@ package enum NodeRole: String, CaseIterable, Sendable, Hashable {
 package struct NodeName: Hashable, Comparable, Sendable, CustomStringConvertible {
   package let description: String
 
-  /// Returns nil if the text is not a lowercase DNS label.
   package init?(_ text: some StringProtocol) {
     let bytes = Array(text.utf8)
     let letters = UInt8(ascii: "a")...UInt8(ascii: "z")
@@ -58,7 +57,7 @@ package struct NodeName: Hashable, Comparable, Sendable, CustomStringConvertible
 package struct MachineSize: Hashable, Sendable {
   package var memory: ByteCount
   package var vcpus: Int
-  /// This is the system disk's virtual size, up to which the overlay on the base image can grow.
+  /// The virtual size of the system disk.
   package var disk: ByteCount
   package var dataDisks: [DataDisk] = []
 
@@ -68,9 +67,8 @@ package struct MachineSize: Hashable, Sendable {
     self.disk = disk
   }
 
-  /// The default size has 8 GiB of memory, 2 vCPUs and 60 GiB of disk. ZooKeeper and Marathon need
-  /// that much memory, a single vCPU is known to break dcos-net, and DC/OS's system requirements
-  /// specify the disk size.
+  /// The default size. ZooKeeper and Marathon need this much memory, a single vCPU is known to
+  /// break dcos-net, and DC/OS's system requirements specify the disk size.
   package static let standard = MachineSize(
     memory: .gibibytes(8), vcpus: 2, disk: .gibibytes(60))
 }
@@ -78,20 +76,16 @@ package struct MachineSize: Hashable, Sendable {
 /// A machine that the operator provides in place of a VM. dcosforge prepares it and installs DC/OS
 /// on it, but never creates, starts, reimages or removes it.
 package struct ExistingMachine: Hashable, Sendable {
-  /// This is the machine's public Ed25519 host key, which has 32 bytes. It is empty if the
-  /// operator's own OpenSSH client logs in (``login``).
+  /// The public Ed25519 host key (32 bytes), which is empty if ``login`` is used.
   package var hostKey: [UInt8]
-  /// This is the machine's SSH user, or nil to use the cluster's.
+  /// The SSH user, or nil for the cluster's.
   package var user: String?
-  /// This is the machine's SSH port, or nil to use the cluster's.
+  /// The SSH port, or nil for the cluster's.
   package var port: Int?
 
-  /// These are the settings for logging in with the operator's OpenSSH client. They are nil unless
-  /// the node belongs to an imported cluster.
+  /// The settings for the operator's OpenSSH client, in an imported cluster only.
   package var login: OperatorLogin?
 
-  /// This advice tells the operator how to reinstall the operating system of a machine that
-  /// dcosforge did not create.
   package static let reimaging =
     "reinstall this existing machine's operating system and put its new host key in the cluster "
     + "file; then run \(dcosforge: "adopt --identity FILE") and \(dcosforge: "up")"
@@ -110,21 +104,19 @@ package struct ExistingMachine: Hashable, Sendable {
 
 /// One node as the cluster file describes it.
 package struct NodeSpec: Hashable, Sendable {
-  /// The name serves as the host name, the libvirt domain name, and the key in every report.
+  /// The host name, the libvirt domain name, and the key in every report.
   package var name: NodeName
   package var role: NodeRole
   package var address: IPv4Address
   package var mac: MACAddress
   package var size: MachineSize
-  /// These are an agent's Mesos attributes, such as `rack:r1`.
+  /// An agent's Mesos attributes, such as `rack:r1`.
   package var attributes: [String]
-  /// The node's VM must run on the hypervisor with this name. If nil, any hypervisor may run it.
+  /// The name of the hypervisor that must run the VM, or nil for any.
   package var hypervisor: String?
-  /// This describes the machine that the operator provides for the node, and is nil if dcosforge
-  /// creates a VM instead.
+  /// The machine that the operator provides, or nil if dcosforge creates a VM.
   package var existing: ExistingMachine?
 
-  /// Creates a node whose MAC address, unless given, is derived from its IP address.
   package init(
     name: NodeName, role: NodeRole, address: IPv4Address, mac: MACAddress? = nil,
     size: MachineSize = .standard, attributes: [String] = [], hypervisor: String? = nil,

@@ -1,7 +1,7 @@
 import ForgeSupport
 
 extension Sequence<NodeName> {
-  /// This abbreviates the names in the syntax that `--node` accepts, such as `lxb00[1-3],lxzk01`.
+  /// The names in the short syntax that `--node` accepts, such as `lxb00[1-3],lxzk01`.
   package var nodeSet: String {
     let names = Set(self).sorted().map { name -> (stem: Substring, digits: Substring) in
       let text = name.description

@@ -1,9 +1,9 @@
 /// The site-specific additions to every node: a proxy, CA certificates, and scripts.
 package struct SiteSpec: Hashable, Sendable {
   package var proxy: ProxySpec?
-  /// These are the absolute paths of the PEM files with the site's CA certificates.
+  /// The absolute paths of the PEM files with the site's CA certificates.
   package var certificates: [String] = []
-  /// The operator's scripts run in this order on the nodes that they apply to.
+  /// The scripts, in the order in which they run.
   package var scripts: [ScriptSpec] = []
 
   package init() {}
@@ -11,9 +11,9 @@ package struct SiteSpec: Hashable, Sendable {
 
 /// An HTTP proxy for yum, Docker and the operator's scripts.
 package struct ProxySpec: Hashable, Sendable {
-  /// The proxy's URL may contain a user name and a password.
+  /// The URL, which may contain a user name and a password.
   package var url: String
-  /// These hosts and domains are reached without the proxy.
+  /// The hosts and domains that are reached without the proxy.
   package var exceptions: [String]
 
   package init(url: String, exceptions: [String] = []) {
@@ -29,10 +29,10 @@ package struct ScriptSpec: Hashable, Sendable {
     case afterInstall = "after_install"
   }
 
-  /// This is the absolute path of the operator's script on the workstation.
+  /// The script's absolute path on the workstation.
   package var file: String
   package var phase: Phase
-  /// Only nodes with these roles run the script. If the list is empty, all nodes run it.
+  /// The roles that run the script. If the list is empty, all do.
   package var roles: [NodeRole]
 
   package init(file: String, phase: Phase, roles: [NodeRole] = []) {
@@ -49,9 +49,8 @@ package struct ScriptSpec: Hashable, Sendable {
 }
 
 extension ClusterSpec {
-  /// This is the site's proxy, with exceptions added so that traffic within the cluster bypasses
-  /// it. The bootstrap node's address is listed separately because curl before 7.86 does not
-  /// understand CIDR ranges.
+  /// The site's proxy, with exceptions for traffic within the cluster. The bootstrap node is listed
+  /// separately, because curl before 7.86 does not understand CIDR ranges.
   package var nodeProxy: ProxySpec? {
     guard var proxy = site.proxy else { return nil }
     // curl accepts `*` in `no_proxy` only if it is the sole entry.

@@ -1,10 +1,10 @@
 /// A position in one of the operator's input files.
 package struct SourcePosition: Hashable, Comparable, Codable, Sendable {
-  /// This is the file's path, spelled as the operator gave it.
+  /// The path, spelled as the operator gave it.
   package var file: String
-  /// Lines are numbered from 1.
+  /// The line, starting at 1.
   package var line: Int
-  /// Columns count characters, starting at 1.
+  /// The column in characters, starting at 1.
   package var column: Int
 
   package init(file: String, line: Int, column: Int) {
@@ -21,21 +21,21 @@ package struct SourcePosition: Hashable, Comparable, Codable, Sendable {
 /// An error or warning about the operator's input.
 package struct Finding: Error, Hashable, Codable, Sendable {
   package enum Severity: String, Codable, Sendable {
-    /// The input is rejected.
+    /// Input that is rejected.
     case error
-    /// The input is accepted, but is probably not what the operator meant.
+    /// Input that is accepted, but is probably not what the operator meant.
     case warning
   }
 
-  /// The ID is the stable name of the violated rule, such as `duplicate-key`.
+  /// The stable name of the violated rule, such as `duplicate-key`.
   package var id: String
   package var severity: Severity
   package var message: String
-  /// The hint explains how to fix the input, and is empty if the message already does.
+  /// Advice on fixing the input, which is empty if the message already gives it.
   package var hint: String
-  /// The position is nil if the finding applies to the input as a whole.
+  /// The position, or nil if the finding applies to the whole input.
   package var position: SourcePosition?
-  /// This line of input is printed with a caret under ``position``.
+  /// The line of input to print with a caret under ``position``.
   package var sourceLine: String?
 
   package init(

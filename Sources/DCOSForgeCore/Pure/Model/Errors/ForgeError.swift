@@ -2,52 +2,47 @@
 /// in the operator's input are ``Finding`` values instead, because they have source positions and
 /// are reported together.
 package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
-  /// The category of an error determines the exit code.
+  /// A kind of error, which determines the exit code.
   package enum Category: String, Sendable, CaseIterable {
-    /// dcosforge itself has a bug.
+    /// A bug in dcosforge.
     case internalFault = "internal"
-    /// The cluster file or the command line is invalid.
+    /// An invalid cluster file or command line.
     case configuration
-    /// libvirt or the hypervisor host failed.
+    /// A failure of libvirt or the hypervisor host.
     case hypervisor
-    /// A node does not respond.
     case unreachable
-    /// A step failed on a node that is reachable.
+    /// A failed step on a node that is reachable.
     case step
-    /// A wait, such as for a quorum or for healthy nodes, timed out.
+    /// A wait, such as for a quorum, that timed out.
     case timeout
-    /// dcosforge refuses to proceed, for example because of an unmanaged resource, a missing
-    /// confirmation or quorum loss.
+    /// A refusal to proceed, as for an unmanaged resource, a missing confirmation or quorum loss.
     case refused
-    /// Another run holds the cluster's lock.
+    /// A conflict with another run that holds the cluster's lock.
     case locked
-    /// The operator stopped the run.
     case interrupted
   }
 
-  /// Describes whether trying again can succeed.
+  /// The prospect of another attempt.
   package enum Disposition: String, Sendable {
-    /// Repeating the same operation may succeed.
+    /// A failure that repeating the operation may overcome.
     case retry
-    /// The cluster differs from what the plan assumed, so a new plan may succeed.
+    /// A cluster that differs from what the plan assumed, so that a new plan may succeed.
     case replan
-    /// The operation can succeed once the operator has fixed the cause.
+    /// A failure that lasts until the operator fixes the cause.
     case afterFix
-    /// The operation can never succeed.
+    /// A permanent failure.
     case final
   }
 
   package var category: Category
   package var disposition: Disposition
-  /// The summary says what failed, in one clause without a final period.
+  /// One clause, without a final period, that says what failed.
   package var summary: String
-  /// The subject names the affected node, libvirt object or file, and is empty if the summary
-  /// already does.
+  /// The affected node, libvirt object or file, or an empty string if the summary names it.
   package var subject: String
-  /// This is the last thing observed, such as an error message, a value or the end of a command's
-  /// output.
+  /// The last thing observed, such as an error message or the end of a command's output.
   package var observed: String
-  /// These remedies are alternatives, with the harmless ones first. Every refusal has at least one.
+  /// The alternative remedies, with the harmless ones first. Every refusal has at least one.
   package var next: [Remedy] {
     didSet { next = next.harmlessFirst }
   }
@@ -55,17 +50,15 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   package var note: String
   /// The libvirt URI of the hypervisor that failed, or nil if none did.
   package var hypervisorURI: String?
-  /// The code identifies the error for program logic or the catalog of known faults, and is nil if
-  /// neither needs to recognize it.
+  /// The code for program logic or the catalog of known faults, if either needs one.
   package var code: FaultCode?
-  /// This lists the individual failures if a check found several at once. The `observed` text
-  /// mentions them too.
+  /// The individual failures, if a check found several. `observed` mentions them too.
   package var findings: [Finding] = []
 
   package struct Finding: Hashable, Sendable {
     package var check: String
     package var detail: String
-    /// This text says how to fix the failure, and is empty if no fix is known.
+    /// Advice on fixing the failure, which is empty if no fix is known.
     package var fix: String
 
     package init(check: String, detail: String, fix: String) {
@@ -95,7 +88,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     [next.possible.text, note].filter { !$0.isEmpty }.joined(separator: "; ")
   }
 
-  /// The description is one line of the form `SUBJECT: SUMMARY: OBSERVED`, without any empty parts.
+  /// One line of the form `SUBJECT: SUMMARY: OBSERVED`, without any empty parts.
   package var description: String {
     let head = subject.isEmpty ? summary : "\(subject): \(summary)"
     return observed.isEmpty ? head : "\(head): \(observed)"
@@ -113,36 +106,29 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 package enum ExitStatus: Int32, Sendable, CaseIterable {
-  /// The command succeeded, the cluster is healthy, or the plan has no changes.
+  /// A successful command, a healthy cluster, or a plan without changes.
   case success = 0
-  /// dcosforge itself has a bug.
   case internalFault = 1
-  /// `plan` found pending changes.
+  /// Pending changes that `plan` found.
   case changes = 2
-  /// The cluster file or the command line is invalid.
   case configuration = 3
   case hypervisor = 4
-  /// A node does not respond.
   case unreachable = 5
   case step = 6
-  /// A wait, such as for a quorum or for healthy nodes, timed out.
   case timeout = 7
   case refused = 8
-  /// Another run holds the cluster's lock.
   case locked = 9
-  /// `status` found the cluster degraded.
+  /// A cluster that `status` found degraded.
   case degraded = 10
-  /// `status` found the cluster down.
+  /// A cluster that `status` found down.
   case down = 11
-  /// `status` could not determine the cluster's health.
+  /// A cluster whose health `status` could not determine.
   case unknown = 12
-  /// The operator interrupted the command.
   case interrupted = 130
 }
 
 extension ExitStatus {
-  /// This is true if a run with this exit status may have failed because of a problem in the
-  /// cluster, so that a diagnostic bundle is worth collecting.
+  /// Whether the cause may lie in the cluster, so that a diagnostic bundle is worth collecting.
   package var shouldCollectEvidence: Bool {
     switch self {
     case .internalFault, .hypervisor, .unreachable, .step, .timeout: true
@@ -154,13 +140,11 @@ extension ExitStatus {
 }
 
 extension ForgeError {
-  /// This error is thrown when the operator interrupts a run.
   package static let stopped = ForgeError(
     .interrupted, "stopped by the operator", next: [.retry("run the command again")],
     disposition: .final)
 
-  /// This is a copy of the error with the category `refused`, for use when the error was detected
-  /// before any change was attempted.
+  /// The error as a refusal, for one that was detected before any change was attempted.
   package var asRefusal: ForgeError {
     var refusal = self
     refusal.category = .refused

@@ -2,20 +2,19 @@
 package struct DomainRecord: Hashable, Sendable {
   package enum State: String, Sendable {
     case running
-    /// The VM was suspended by hand or because of an I/O error.
+    /// A VM that was suspended by hand or because of an I/O error.
     case paused
     case shutoff
-    /// The VM is off, and its next start restores the memory that `virsh managedsave` wrote.
+    /// A VM that is off, and whose next start restores the memory that `virsh managedsave` wrote.
     case saved
     case crashed
 
     package var isOn: Bool { self == .running || self == .paused }
 
-    /// This is true if the guest has not shut down, so that its disks are in use and its size
-    /// cannot change.
+    /// Whether the guest has not shut down, so that its disks are in use and its size is fixed.
     package var hasLiveMemoryState: Bool { isOn || self == .saved }
 
-    /// Returns the reason why a VM in this state is unreachable, or nil if libvirt shows no reason.
+    /// Returns the reason, if libvirt shows one, why a VM in this state is unreachable.
     package func fault(isLinkDown: Bool) -> (text: String, code: FaultCode)? {
       switch self {
       case .running: isLinkDown ? ("the VM's network link is down in libvirt", .linkDown) : nil
@@ -28,12 +27,12 @@ package struct DomainRecord: Hashable, Sendable {
   }
 
   package struct Disk: Hashable, Sendable {
-    /// The target is the device name, such as `vda`.
+    /// The device name, such as `vda`.
     package var target: String
     package var serial: String?
-    /// This is the path of the disk's top image file, which the guest writes to.
+    /// The path of the top image file, which the guest writes to.
     package var path: String
-    /// This lists the backing files from the top of the chain down, as far as the chain was read.
+    /// The backing files from the top of the chain down, as far as it was read.
     package var backing: [String] = []
     package var isReadOnly = false
 
@@ -47,16 +46,13 @@ package struct DomainRecord: Hashable, Sendable {
   }
 
   package struct Interface: Hashable, Sendable {
-    /// The MAC address is lowercase.
+    /// The MAC address, in lowercase.
     package var mac: String
-    /// This names the network, bridge or host device that the interface is attached to. A running
-    /// guest may list several.
+    /// The attached network, bridge or host device. A running guest may list several.
     package var sources: Set<String>
-    /// This is the UUID of the interface's port on a libvirt network, which only a running guest
-    /// has.
+    /// The UUID of the port on a libvirt network, which only a running guest has.
     package var portID: String?
-    /// `tap` and `bridge` name the tap device and the bridge that it belongs on, and are set only
-    /// while the guest runs.
+    /// The name of the tap device. It and its `bridge` are set only while the guest runs.
     package var tap: String?
     package var bridge: String?
 
@@ -70,7 +66,7 @@ package struct DomainRecord: Hashable, Sendable {
   package struct TapDevice: Hashable, Sendable {
     package var isAttached: Bool
     package var isUp = true
-    /// This tells whether the device's bridge is up, and is nil if the bridge does not exist.
+    /// Whether the device's bridge is up, or nil if the bridge does not exist.
     package var isBridgeUp: Bool?
     package var mtu: Int?
 
@@ -84,38 +80,33 @@ package struct DomainRecord: Hashable, Sendable {
   package var name: String
   package var uuid: String
   package var state: State
-  /// The metadata is nil for a domain that dcosforge does not manage.
+  /// The metadata, or nil for a domain that dcosforge does not manage.
   package var metadata: VMMetadata?
-  /// This is the hypervisor's name in the cluster file.
+  /// The hypervisor's name in the cluster file.
   package var hypervisor = ""
-  /// This is the memory size of a running domain that lacks dcosforge's metadata. For other
-  /// domains, the size is in that metadata.
+  /// The memory of a running domain without metadata. Others have their size in the metadata.
   package var unmanagedDomainMemory: ByteCount?
   package var disks: [Disk] = []
   package var interfaces: [Interface] = []
   package var autostarts = false
-  /// If true, the link state of the network interface is set to down in libvirt.
+  /// Whether the link of the interface is set to down in libvirt.
   package var isLinkDown = false
-  /// If true, the tap device has left its bridge, which happens when the network is stopped.
+  /// Whether the tap device has left its bridge, as it does when the network is stopped.
   package var isDetached = false
-  /// This is the state of the VM's tap device, which is nil unless the VM is running on the
-  /// workstation itself.
+  /// The state of the tap device, or nil unless the VM runs on the workstation itself.
   package var tapDevice: TapDevice?
-  /// This is when dcosforge last requested a shutdown during the current boot, in seconds since
-  /// 1970.
+  /// The time of dcosforge's last shutdown request during this boot, in seconds since 1970.
   package var shutdownRequested: Int64?
-  /// These devices were attached outside dcosforge. Disks are listed by path, and other devices by
-  /// kind.
+  /// The devices that were attached outside dcosforge: disks by path, and others by kind.
   package var extraDevices: [String] = []
-  /// This is the subset of ``extraDevices`` that only the running guest has, and that a shutdown
-  /// detaches.
+  /// Those of ``extraDevices`` that only the running guest has, and that a shutdown detaches.
   package var transientDevices: [String] = []
 
-  /// This is true if the bridge of a running VM is known not to exist.
+  /// Whether the bridge of a running VM is known not to exist.
   package var lacksBridge: Bool { tapDevice.map { $0.isBridgeUp == nil } ?? false }
   package var isDisconnected: Bool { isLinkDown || isDetached }
 
-  /// This gives the reason why the VM is unreachable, or is nil if libvirt shows no reason.
+  /// The reason, if libvirt shows one, why the VM is unreachable.
   package var fault: (text: String, code: FaultCode)? {
     guard state == .running, isDetached else { return state.fault(isLinkDown: isLinkDown) }
     return ("the VM is not attached to its bridge on the host", .vmDetached)
@@ -123,7 +114,7 @@ package struct DomainRecord: Hashable, Sendable {
 
   package var systemDisk: Disk? { disks.first { $0.target == "vda" } }
   package var diskPath: String? { systemDisk?.path }
-  /// This names the domain in messages, and includes the hypervisor if there are several.
+  /// The domain's name for messages, with its hypervisor if there are several.
   package var location: String {
     "domain \(name)" + (hypervisor.isEmpty ? "" : " on \(hypervisor)")
   }
@@ -136,8 +127,7 @@ package struct DomainRecord: Hashable, Sendable {
     self.metadata = metadata
   }
 
-  /// Returns the data disk that has this serial number, either as a disk attribute or as part of
-  /// its volume name.
+  /// Returns the data disk with this serial number, as an attribute or in its volume's name.
   package func dataDisk(_ serial: String) -> Disk? {
     disks.first { $0.serial == serial }
       ?? disks.first { disk in

@@ -2,19 +2,17 @@ import FoundationEssentials
 
 /// A remote hypervisor host that is reached over SSH, as given by a libvirt URI.
 package struct HypervisorHost: Hashable, Sendable {
-  /// The name is passed to `ssh`, and is a host name, an address, or an ssh_config alias.
+  /// A host name, an address, or an ssh_config alias.
   package var name: String
-  /// This is the SSH user name, or nil to let `ssh` choose it.
+  /// The user, or nil to let `ssh` choose.
   package var user: String?
-  /// This is the host's SSH port, or nil to let `ssh` choose it.
+  /// The port, or nil to let `ssh` choose.
   package var port: Int?
-  /// This private key comes from the URI's `keyfile` parameter. If nil, `ssh` tries its default
-  /// keys.
+  /// The URI's `keyfile` parameter, or nil for the default keys of `ssh`.
   package var keyPath: String?
-  /// This path comes from the URI's `known_hosts` parameter. If nil, `ssh` uses its default files.
+  /// The URI's `known_hosts` parameter, or nil for the default files of `ssh`.
   package var knownHostsPath: String?
-  /// This is the path of libvirt's socket on the host, which the URI's `socket` parameter
-  /// overrides.
+  /// The path of libvirt's socket on the host, which the URI's `socket` parameter overrides.
   package var socket = "/run/libvirt/libvirt-sock"
 
   /// Parses a libvirt URI such as `qemu+ssh://root@hv1:2222/system?keyfile=/root/.ssh/hv`. Returns
@@ -85,7 +83,7 @@ package struct HypervisorHost: Hashable, Sendable {
 
   private static let parameters: Set<String> = ["keyfile", "known_hosts", "no_tty", "socket"]
 
-  /// This is the destination argument for `ssh`, such as `root@hv1`, and excludes the port.
+  /// The destination for `ssh`, such as `root@hv1`, without the port.
   package var destination: String { (user.map { $0 + "@" } ?? "") + name }
 
   /// The arguments with which `ssh` logs in.
@@ -93,7 +91,6 @@ package struct HypervisorHost: Hashable, Sendable {
     options + (destination.hasPrefix("-") ? ["--"] : []) + [destination]
   }
 
-  /// These `ssh` options are derived from the URI.
   package var options: [String] {
     (port.map { ["-p", "\($0)"] } ?? [])
       + (keyPath.map { ["-i", $0, "-o", "IdentitiesOnly=yes"] } ?? [])
@@ -102,27 +99,24 @@ package struct HypervisorHost: Hashable, Sendable {
 }
 
 extension HypervisorSpec {
-  /// This is the remote host that the libvirt URI reaches over SSH, or nil for a local hypervisor
-  /// or another transport.
+  /// The host to reach over SSH, or nil for a local hypervisor or another transport.
   package var host: HypervisorHost? { HypervisorHost(uri: uri) }
 
-  /// This is true if the URI names no host, so that the hypervisor is the workstation itself.
+  /// Whether the hypervisor is the workstation itself.
   package var isLocal: Bool {
     uri.hasPrefix("qemu:///") || uri.hasPrefix("qemu+unix:///")
   }
 
-  /// This is true if libvirt runs unprivileged, as the current user.
+  /// Whether libvirt runs unprivileged, as the current user.
   package var isSession: Bool { uri == "qemu:///session" }
 }
 
 extension ClusterSpec {
-  /// Returns the libvirt URI of the hypervisor with this name, or an empty string if there is none.
   package func uri(of hypervisor: String?) -> String {
     hypervisors.first { $0.name == hypervisor }?.uri ?? ""
   }
-  /// This is the hypervisor host through which SSH reaches the nodes, or nil if the workstation
-  /// reaches them directly. A network that libvirt creates is reachable only from its own
-  /// hypervisor.
+  /// The host through which SSH reaches the nodes, or nil if it reaches them directly. A network
+  /// that libvirt creates is reachable only from its own hypervisor.
   package var jumpHost: HypervisorHost? {
     network.mode == .bridge ? nil : hypervisors.first?.host
   }

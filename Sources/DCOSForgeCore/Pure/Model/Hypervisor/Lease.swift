@@ -1,11 +1,10 @@
-/// Identifies the run that holds a cluster's lock, so that a blocked run can report it.
+/// The run that holds a cluster's lock, for a blocked run to report.
 package struct LockHolder: Hashable, Sendable {
   package var user: String
   package var host: String
   package var pid: Int32
   package var command: String
-  /// This is the run's start time, in milliseconds since 1970-01-01 00:00 UTC by its own host's
-  /// clock.
+  /// The run's start, in milliseconds since 1970 by its own host's clock.
   package var since: Int64
 
   package init(user: String, host: String, pid: Int32, command: String, since: Int64) {
@@ -23,17 +22,15 @@ package struct LockHolder: Hashable, Sendable {
 /// another run's lease.
 package struct Lease: Hashable, Sendable {
   package var cluster: String
-  /// Every run generates its own UUID, which is lowercase with hyphens.
+  /// The UUID that the run generated, in lowercase with hyphens.
   package var uuid: String
   package var holder: LockHolder
-  /// This identifies the file lock that the lease's holder took on its workstation. A run that now
-  /// holds that same file lock knows that the lease's holder is dead.
+  /// The identity of the file lock that the holder took on its workstation. A run that holds the
+  /// same file lock knows that the holder is dead.
   package var origin: String
-  /// The holder increments this counter on each renewal, so a changing value shows that the holder
-  /// is alive.
+  /// The number of renewals, whose change shows that the holder is alive.
   package var renewalCount: Int
-  /// This is the time of the last renewal, in milliseconds since 1970-01-01 00:00 UTC by the
-  /// holder's clock.
+  /// The time of the last renewal, in milliseconds since 1970 by the holder's clock.
   package var renewed: Int64
 
   package init(

@@ -2,8 +2,7 @@ import ForgeSupport
 
 /// The desired definition of a libvirt network.
 package struct NetworkDefinition: Hashable, Sendable {
-  /// The bridge name is `dcf` plus the first eight characters of the network's UUID, which fits the
-  /// kernel's limit of 15 characters.
+  /// The bridge's name, which fits the kernel's limit of 15 characters.
   package var bridge: String { Self.bridge(of: uuid) }
 
   package static func bridge(of uuid: String) -> String { "dcf" + uuid.prefix(8) }
@@ -22,17 +21,16 @@ package struct NetworkDefinition: Hashable, Sendable {
   }
 
   package var name: String
-  /// The UUID shows that dcosforge owns the network, and is lowercase with hyphens.
+  /// The UUID that shows that dcosforge owns the network, in lowercase with hyphens.
   package var uuid: String
-  /// The mode is `nat` or `isolated`, because dcosforge defines no network in bridge mode.
+  /// Either `nat` or `isolated`, because dcosforge defines no network in bridge mode.
   package var mode: NetworkSpec.Mode
   package var cidr: IPv4Network
-  /// The gateway is the hypervisor host's own address on the network.
+  /// The hypervisor host's own address on the network.
   package var gateway: IPv4Address
   package var domain: String
-  /// This is true if ``domain`` is the cluster's default, in which case the network's DNS server
-  /// never forwards queries for it. Queries for a site's own domain are forwarded, because it
-  /// contains other names too.
+  /// Whether ``domain`` is the cluster's default, for which the DNS server forwards no queries.
+  /// Those for a site's own domain are forwarded, because it contains other names too.
   package var usesDefaultDomain = true
   package var hosts: [Host]
 
@@ -53,9 +51,9 @@ package struct NetworkDefinition: Hashable, Sendable {
 /// The desired definition of a directory storage pool.
 package struct PoolDefinition: Hashable, Sendable {
   package var name: String
-  /// The UUID shows that dcosforge owns the pool, and is lowercase with hyphens.
+  /// The UUID that shows that dcosforge owns the pool, in lowercase with hyphens.
   package var uuid: String
-  /// This is the pool's directory on the hypervisor host.
+  /// The pool's directory on the hypervisor host.
   package var path: String
 
   package init(name: String, uuid: String, path: String) {
@@ -69,19 +67,17 @@ package struct PoolDefinition: Hashable, Sendable {
 package struct VolumeDefinition: Hashable, Sendable {
   package enum Format: String, Sendable {
     case qcow2
-    /// The raw format is also used for ISO images.
+    /// The raw format, which ISO images use too.
     case raw
   }
 
   package var name: String
-  /// The capacity is the virtual size, not the allocated size.
+  /// The virtual size, not the allocated size.
   package var capacity: ByteCount
   package var format: Format
-  /// This names the volume in the same pool that this volume is a copy-on-write overlay of. It
-  /// applies only to qcow2.
+  /// The volume in the same pool of which this qcow2 volume is an overlay.
   package var backing: String?
-  /// If true, only QEMU may read the volume. This matters only for a volume without a backing
-  /// volume, because qcow2 overlays are always private.
+  /// Whether only QEMU may read the volume. A qcow2 overlay is always private.
   package var isPrivate = false
 
   package init(name: String, capacity: ByteCount, format: Format, backing: String? = nil) {
@@ -95,27 +91,25 @@ package struct VolumeDefinition: Hashable, Sendable {
 /// The desired definition of a node's libvirt domain.
 package struct DomainDefinition: Hashable, Sendable {
   package var name: String
-  /// The domain's UUID is lowercase with hyphens.
+  /// The UUID, in lowercase with hyphens.
   package var uuid: String
   package var metadata: VMMetadata
-  /// Only the memory and vCPUs are used, because the system disk's volume determines the disk size.
+  /// The memory and vCPUs. The disk size is unused, because the volume determines it.
   package var size: MachineSize
   package var usesKVM: Bool
-  /// This pool contains both the system disk and the seed image.
+  /// The pool of both the system disk and the seed image.
   package var pool: String
-  /// This volume is the system disk, which is attached as the first virtio disk.
+  /// The system disk, which is attached as the first virtio disk.
   package var diskVolume: String
-  /// This volume is the seed image for cloud-init's NoCloud data source.
+  /// The seed image for cloud-init's NoCloud data source.
   package var seedVolume: String
-  /// The VM's only network interface is attached to this network or bridge.
   package var attachment: Attachment
   package var mac: MACAddress
-  /// If nil, the VM boots from its disk.
+  /// The kernel to load, or nil to boot from the disk.
   package var directBoot: DirectBoot?
-  /// This file in the pool receives the serial console's output, or is nil if there is none. The
-  /// file is in the pool so that libvirt's API can read and delete it, even on a remote host.
+  /// The file for the serial console's output. It is in the pool so that libvirt's API can read and
+  /// delete it, even on a remote host.
   package var consoleVolume: String?
-  /// If true, the console's output is written to ``consoleVolume``.
   package var logsConsole = true
   package var dataVolumes: [DataVolume] = []
 
@@ -174,20 +168,19 @@ package struct DomainDefinition: Hashable, Sendable {
 /// The capabilities and free resources of a hypervisor host.
 package struct HostFacts: Hashable, Sendable {
   package var name: String
-  /// This names the hypervisor and its version, for use in reports.
+  /// The hypervisor and its version, for reports.
   package var version: String
   package var processors: Int
   package var memory: ByteCount
-  /// This memory is available to new guests, and includes what the host uses only as cache.
+  /// The memory available to new guests, including what the host uses only as cache.
   package var freeMemory: ByteCount
-  /// This is true only if libvirt offers KVM and the CPU has the vmx or svm flag.
+  /// Whether libvirt offers KVM and the CPU has the vmx or svm flag.
   package var offersKVM: Bool
-  /// QEMU runs under this account, which is nil if libvirt does not report it.
+  /// The account that QEMU runs as, if libvirt reports it.
   package var emulator: Account?
-  /// This security module restricts which files VMs can access, and is nil if the host has none.
+  /// The security module that restricts which files VMs can access.
   package var confinement: Confinement?
-  /// These are libvirt's domain types for x86_64 guests, such as `kvm`, or nil if libvirt does not
-  /// report them.
+  /// The domain types for x86_64 guests, such as `kvm`, if libvirt reports them.
   package var domainTypes: Set<String>?
 
   /// A kernel security module, whose raw value is libvirt's name for it.
@@ -195,7 +188,6 @@ package struct HostFacts: Hashable, Sendable {
     case apparmor, selinux
   }
 
-  /// A numeric user ID and group ID.
   package struct Account: Hashable, Sendable {
     package var user: UInt32
     package var group: UInt32
@@ -222,7 +214,7 @@ package struct HostFacts: Hashable, Sendable {
 /// The properties of a host network interface that determine whether VMs can attach to it.
 package struct BridgeRecord: Hashable, Sendable {
   package var isBridge: Bool
-  /// The MTU is in bytes, and is nil if libvirt does not report it.
+  /// The MTU in bytes, if libvirt reports it.
   package var mtu: Int?
 
   package init(isBridge: Bool, mtu: Int?) {
@@ -237,20 +229,19 @@ package struct NetworkRecord: Hashable, Sendable {
   package var uuid: String
   package var isActive: Bool
   package var cidr: IPv4Network?
-  /// These are the IPv4 ranges after the first, which only networks not managed by dcosforge have.
+  /// The IPv4 ranges after the first, which only networks that dcosforge does not manage have.
   package var otherRanges: [IPv4Network] = []
-  /// These are the network's static DHCP entries.
+  /// The static DHCP entries.
   package var hosts: [NetworkDefinition.Host]
-  /// This is the state of the network's bridge, which is nil unless the network is active on the
-  /// workstation itself.
+  /// The state of the bridge, or nil unless the network is active on the workstation itself.
   package var localBridge: LocalBridge?
 
   /// The state of a network's bridge, as reported by the kernel of a local hypervisor.
   package struct LocalBridge: Hashable, Sendable {
     package var name: String
-    /// This lists all of the host's routes, not only the bridge's.
+    /// All of the host's routes, not only the bridge's.
     package var routes: [Workstation.Route]
-    /// This is true if the host forwards packets from the bridge.
+    /// Whether the host forwards packets from the bridge.
     package var isForwarding: Bool
 
     package init(name: String, routes: [Workstation.Route], isForwarding: Bool) {
@@ -277,10 +268,10 @@ package struct PoolRecord: Hashable, Sendable {
   package var name: String
   package var uuid: String
   package var isActive: Bool
-  /// This is the pool's directory on the hypervisor host, or nil for a pool type that has none.
+  /// The directory on the hypervisor host, or nil for a pool type that has none.
   package var path: String?
-  /// This is true if the pool is inactive and its directory is empty or missing, which can be
-  /// checked only on a local hypervisor.
+  /// Whether the pool is inactive and its directory is empty or missing. Only a local hypervisor
+  /// can be checked.
   package var isKnownEmpty = false
 
   package init(name: String, uuid: String, isActive: Bool, path: String? = nil) {
@@ -295,9 +286,9 @@ package struct PoolRecord: Hashable, Sendable {
 package struct PoolContents: Hashable, Sendable {
   package var path: String
   package var available: ByteCount
-  /// This names the complete volumes, and excludes those whose creation was interrupted.
+  /// The names of the complete volumes.
   package var volumes: [String]
-  /// This names the volumes whose creation was interrupted.
+  /// The names of the volumes whose creation was interrupted.
   package var partialVolumes: [String]
   package var all: [String] { volumes + partialVolumes }
 
@@ -314,21 +305,19 @@ package struct PoolContents: Hashable, Sendable {
 /// The contents of a storage pool's directory, read while the pool is not defined in libvirt.
 package struct PoolDirectory: Sendable {
   package var contents: PoolContents
-  /// This describes each volume whose creation has finished, keyed by the volume's name.
+  /// The complete volumes, by name.
   package var records: [String: VolumeRecord] = [:]
-  /// This contains the bytes of each requested volume that could be read, keyed by name.
+  /// The bytes of each requested volume that could be read, by name.
   package var downloads: [String: [UInt8]] = [:]
 
-  /// This limits the size in bytes of a downloaded volume, and leaves ample room for a seed image
-  /// of about 400 KiB.
+  /// The maximum size of a download in bytes, which is ample for a seed image of about 400 KiB.
   package static let downloadLimit = 4 << 20
 
   package init(_ contents: PoolContents) { self.contents = contents }
 }
 
 extension PoolDefinition {
-  /// Returns the error that refuses to define the pool over a directory that already contains
-  /// `files`, or nil if there are none.
+  /// Returns the refusal to define the pool over a directory that contains `files`, if any.
   package func refusal(over files: [String]) -> ForgeError? {
     files.min().map { first in
       ForgeError(
@@ -342,8 +331,8 @@ extension PoolDefinition {
     }
   }
 
-  /// New pools are created below this directory. SELinux lets virtlogd write console logs here, but
-  /// not below `/var/lib/libvirt/images`.
+  /// The parent directory of new pools. SELinux lets virtlogd write console logs here, but not
+  /// below `/var/lib/libvirt/images`.
   package static let root = "/var/lib/libvirt/dcosforge/"
 
   /// Returns whether `destroy` may remove the pool's directory once it is empty. A directory that

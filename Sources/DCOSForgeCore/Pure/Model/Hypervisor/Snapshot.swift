@@ -1,14 +1,14 @@
 /// A snapshot of one domain's disks, as libvirt reports it.
 package struct SnapshotRecord: Hashable, Sendable {
-  /// This is the UUID of the domain that the snapshot belongs to.
+  /// The UUID of the domain.
   package var domain: String
   package var name: String
-  /// This is the creation time, in seconds since 1970-01-01 00:00 UTC.
+  /// The creation time, in seconds since 1970.
   package var made: Int64
-  /// These are the paths of the disks that the domain had when the snapshot was created.
+  /// The paths of the disks that the domain had at that time.
   package var disks: [String]
 
-  /// The label is the name that the operator chose, without the timestamp that dcosforge appends.
+  /// The name that the operator chose, without the timestamp that dcosforge appends.
   package var label: String {
     let stem = name.dropLast(name.reversed().prefix(while: \.isNumber).count)
     // dcosforge 0.1.0 used `@` as the separator.

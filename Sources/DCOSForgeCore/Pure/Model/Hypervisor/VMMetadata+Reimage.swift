@@ -1,6 +1,6 @@
 extension VMMetadata {
-  /// Returns the changes that cannot be applied by giving an agent a new system disk while it keeps
-  /// its data disks and Mesos reservations.
+  /// Returns the changes that a new system disk cannot apply to an agent that keeps its data disks
+  /// and Mesos reservations.
   package func changes(preventingReimageTo wanted: VMMetadata) -> [MachineChange] {
     let shrinks = wanted.workDiskSize < workDiskSize
     return MachineChange.changes(from: self, to: wanted).filter { change in
@@ -19,8 +19,8 @@ extension VMMetadata {
     }
   }
 
-  /// This is the size in bytes of the disk that contains Mesos's default work directory. That disk
-  /// must not shrink, because the agent offers its space as a resource.
+  /// The size in bytes of the disk with Mesos's default work directory. It must not shrink, because
+  /// the agent offers its space as a resource.
   private var workDiskSize: Int64 {
     let disk = dataDisks.filter { $0.containsPath("/var/lib/mesos/slave") }.max {
       $0.mount < $1.mount

@@ -1,7 +1,4 @@
-/// The ownership record that dcosforge stores in the libvirt metadata of each domain that it
-/// creates.
-///
-/// dcosforge never modifies a domain that lacks it.
+/// The ownership record in a domain's metadata. dcosforge never modifies a domain that lacks it.
 ///
 /// Networks (before libvirt 9.8), pools and volumes have no metadata. A network or pool belongs to
 /// the cluster if its UUID is the one derived from the cluster's name. A volume belongs to the
@@ -10,39 +7,36 @@ package struct VMMetadata: Hashable, Sendable {
   package var cluster: String
   package var node: NodeName
   package var role: NodeRole
-  /// The VM was created with this address.
+  /// The address with which the VM was created.
   package var address: IPv4Address
-  /// The generation starts at 1, and each wipe of the node increments it.
+  /// The generation, which starts at 1.
   package var generation: Int
 
   package static let generations = 1...1_000_000_000
-  /// This records the settings that the VM was created with. A short, public value is stored as is,
-  /// and any other as the first sixteen digits of its SHA-256. The host key is stored as the line
-  /// of its `.pub` file, without the comment.
+  /// The settings with which the VM was created. A short, public value is stored as is, and any
+  /// other as the first sixteen digits of its SHA-256. The host key is stored as the line of its
+  /// `.pub` file, without the comment.
   package var parts: [MachinePart: String]
-  /// This is true once the VM has accepted a login with cloud-init finished. A VM that was powered
-  /// off before then must be created again, because a power cut corrupts the files of the first
-  /// boot, and cloud-init does not write them twice.
+  /// Whether the VM has accepted a login with cloud-init finished. One that was powered off before
+  /// then must be created again, because a power cut corrupts the files of the first boot, and
+  /// cloud-init does not write them twice.
   package var hasCompletedFirstBoot = false
-  /// If true, this is a temporary VM whose only purpose is to build a disk image with the
-  /// prerequisites and DC/OS's packages preinstalled. A run that finds this VM replaces it with the
-  /// node's real VM.
+  /// Whether the VM only builds the prepared layer. A run replaces it with the node's real VM.
   package var isLayerBuilder = false
-  /// This is true for a master that no run has yet verified to be part of a ZooKeeper quorum. A
-  /// master without this flag may be part of a ZooKeeper ensemble, as may every VM whose metadata
-  /// predates the flag.
+  /// Whether the VM is a master that no run has yet verified to be in a ZooKeeper quorum. Any other
+  /// master may be part of an ensemble, including one whose metadata predates the flag.
   package var awaitsQuorumVerification = false
-  /// This names the snapshot that an unfinished restore still has to apply to the VM. Restoring the
-  /// snapshot clears the name, because it replaces this metadata with the snapshot's own.
+  /// The snapshot that an unfinished restore still has to apply. Restoring it clears the name,
+  /// because the snapshot's own metadata replaces this.
   package var pendingSnapshotRestore: String?
-  /// If true, a cluster file manages the VM, so commands that use the built-in default cluster must
+  /// Whether a cluster file manages the VM, so that commands for the built-in default cluster must
   /// not touch it.
   package var isFromFile = false
-  /// This is the `id` in the VM's cluster file. dcosforge 0.3.0 and earlier did not record it.
+  /// The `id` in the VM's cluster file, which dcosforge 0.3.0 and earlier did not record.
   package var clusterID: String?
-  /// These states record unfinished work on the VM, so that a later run can finish or undo it.
+  /// The unfinished work on the VM, for a later run to finish or undo.
   package var pending: Set<PendingWork> = []
-  /// The Mesos leader last listed the agent under this ID. The ID is stored because Mesos's
+  /// The ID under which the Mesos leader last listed the agent. It is stored because Mesos's
   /// registry keeps no address for an unreachable agent.
   package var agentID: String?
   /// The name of the one system disk that this VM replaced, to which `wipe --undo` returns. The
@@ -50,18 +44,16 @@ package struct VMMetadata: Hashable, Sendable {
   package var replacedDisk: String?
   /// The apps that had persistent volumes on the VM when it was removed, or nil if that is unknown.
   package var volumeOwners: [String]?
-  /// These are the serial numbers of the existing data disks, which a run must neither create nor
-  /// format when it finishes the ``pending`` work.
+  /// The serial numbers of the existing data disks, which a run must neither create nor format when
+  /// it finishes the ``pending`` work.
   package var keptSerials: [String] = []
-  /// These are the display labels of the operator's SSH keys that the VM authorizes. dcosforge
-  /// 0.1.0 and earlier did not record labels.
+  /// The labels of the authorized SSH keys, which dcosforge 0.1.0 and earlier did not record.
   package var keyLabels: [String] = []
-  /// These are the fingerprints of keys that were removed from `ssh.authorized_keys`. dcosforge
-  /// 0.2.0 and earlier did not record them.
+  /// The fingerprints of keys that were removed from `ssh.authorized_keys`. dcosforge 0.2.0 and
+  /// earlier did not record them.
   package var revokedKeys: Set<String> = []
 
-  /// Copies from `former` the settings that only a step inside the node can change, because
-  /// redefining the VM does not apply them.
+  /// Copies from `former` the settings that only a step inside the node can change.
   package mutating func preserveLiveSettings(of former: VMMetadata) {
     for change in MachineChange.changes(from: former, to: self) where change.need == .live {
       parts[change.part] = former.parts[change.part]
@@ -69,64 +61,56 @@ package struct VMMetadata: Hashable, Sendable {
     }
   }
 
-  /// Returns whether the text has the form of a Mesos agent ID. Any other text must be kept out of
-  /// metadata and URLs.
+  /// Returns whether the text looks like an agent ID. No other text may enter metadata or URLs.
   package static func isAgentID(_ text: String) -> Bool {
     (1...128).contains(text.utf8.count)
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-.".contains($0)) }
   }
 
   package enum PendingWork: String, CaseIterable, Sendable {
-    /// DC/OS is not installed yet or, on the bootstrap node, not served yet.
+    /// The installation of DC/OS or, on the bootstrap node, the serving of its files.
     case installation
-    /// Disks were attached or grown, but their file systems have not been created or grown yet.
+    /// The creation or growth of the file systems on disks that were attached or grown.
     case disks
-    /// Newly created disks replace lost ones, so the data disks whose serial numbers are not in
-    /// `keptSerials` may be formatted. This state is set together with `disks`.
+    /// New disks in place of lost ones, so that data disks not in `keptSerials` may be formatted.
+    /// It is set together with `disks`.
     case newDisks = "new-disks"
-    /// The agent may have been drained, and must be reactivated if it returns to the cluster.
+    /// The reactivation of an agent that may have been drained, if it returns to the cluster.
     case reactivation
-    /// The VM was resized, and the node has not yet been seen to rejoin the cluster.
+    /// The wait for a resized node to rejoin the cluster.
     case rejoin
-    /// The VM was defined over the disks of a removed VM whose metadata was lost, so its address
-    /// and keys are only assumed until the node responds.
+    /// The verification of a VM that was defined over the disks of one whose metadata was lost. Its
+    /// address and keys are only assumed until the node responds.
     case verification
-    /// These disks stayed on the old hypervisor when the VM was migrated, and are outdated because
-    /// the VM has since run without them. This state appears only in the copy of the VM's metadata
-    /// that is stored in a storage pool.
+    /// Disks that a migration left on the old hypervisor, and that are outdated because the VM has
+    /// since run without them. It appears only in the copy of the metadata in a storage pool.
     case superseded
-    /// The operator has agreed to replace the VM. This takes effect once the node's generation (its
-    /// wipe counter) has been incremented in the state directory. Only a `wipe` that names the node
+    /// A replacement of the VM to which the operator has agreed. It takes effect once the node's
+    /// generation has been incremented in the state directory. Only a `wipe` that names the node
     /// erases the old disks; any other command keeps them.
     case replacement
-    /// The `wipe` command started the VM's replacement. This state is set together with
-    /// `replacement`, and does not permit a later run to erase anything.
+    /// A `replacement` that `wipe` started. It does not permit a later run to erase anything.
     case wiping
-    /// The VM's system disk was missing when its replacement began, and may reappear. This state is
-    /// set together with `replacement`.
+    /// A `replacement` that began while the system disk was missing. The disk may reappear.
     case missingDisk = "missing-disk"
-    /// The agent's ID may have been marked gone in Mesos. This state is set just before dcosforge
-    /// marks it, and remains if the replacement of the agent's VM is canceled.
+    /// An agent ID that may have been marked gone in Mesos. It is set just before dcosforge marks
+    /// the ID, and remains if the replacement is canceled.
     case gone
-    /// The wipe leaves at least one master in place. This state is set together with `replacement`.
+    /// A `replacement` by a wipe that leaves at least one master in place.
     case mastersStay = "masters-stay"
-    /// The VM replaces another, and DC/OS's installer has not been started on it.
+    /// A VM that replaces another, and on which DC/OS's installer has not been started.
     case blank
-    /// The node to be replaced had no finished DC/OS installation that could be lost. This state is
-    /// set together with `replacement`.
+    /// A `replacement` of a node that had no finished DC/OS installation to lose.
     case uninstalled
-    /// The operator has confirmed `wipe --keep-data-disks`, which erases the VM's system disk but
-    /// no data disk.
+    /// A confirmed `wipe --keep-data-disks`, which erases the system disk but no data disk.
     case reimage
-    /// `wipe --keep-data-disks` is giving the node a new system disk, and the node has not yet been
-    /// seen to rejoin the cluster.
+    /// The wait for a node to rejoin the cluster with a new disk from `wipe --keep-data-disks`.
     case recovery
-    /// The agent is installed, but the test task that verifies that it can run tasks has failed or
-    /// has not run yet.
+    /// The trial of an installed agent, which has failed or has not run yet.
     case trial
   }
 
-  /// This is true while a `wipe --keep-data-disks` of the node is unfinished.
+  /// Whether a `wipe --keep-data-disks` of the node is unfinished.
   package var isReimaging: Bool { pending.contains(.reimage) || pending.contains(.recovery) }
 
   package var isPendingReplacement: Bool { pending.contains(.replacement) }
@@ -147,8 +131,7 @@ package struct VMMetadata: Hashable, Sendable {
       || !hasCompletedFirstBoot && !isReimaging
   }
 
-  /// This is true if the node may be removed from the cluster file, which holds for any agent, and
-  /// for a master that never joined the ensemble.
+  /// Whether the node may be removed from the cluster file.
   package var mayRetire: Bool {
     let isMasterThatNeverJoined = role == .master && awaitsQuorumVerification && generation == 1
     return role.isAgent || isMasterThatNeverJoined
@@ -177,23 +160,22 @@ package enum MachinePart: String, CaseIterable, Sendable {
   case vcpus
   case disk
   case dataDisks = "data-disks"
-  /// A VM's metadata records its base image by checksum.
+  /// The base image, by its checksum.
   case image
-  /// This setting of a VM consists of the kernel, initrd and kernel arguments for direct boot.
+  /// The kernel, initrd and kernel arguments for direct boot.
   case boot
-  /// This setting of a VM consists of its network's name and mode.
+  /// The network's name and mode.
   case network
-  /// This setting of a VM consists of its network's address range and gateway.
+  /// The network's address range and gateway.
   case range
   case address
   case mac
   case resolvers
-  /// A VM's metadata records the nodes' DNS domain only if it is not the cluster's default.
+  /// The DNS domain, which is recorded only if it is not the cluster's default.
   case domain
   case attributes
   case region
-  /// The SSH login is recorded as `USER:PORT DIGEST`, where the digest covers the operator's
-  /// authorized keys.
+  /// The SSH login, as `USER:PORT DIGEST`, where the digest covers the authorized keys.
   case login
   case userKey = "user-key"
   case hostKey = "host-key"
@@ -201,17 +183,15 @@ package enum MachinePart: String, CaseIterable, Sendable {
 
 /// The action required to apply a change in the cluster file to an existing node.
 package enum ChangeRequirement: String, CaseIterable, Comparable, Sendable {
-  /// A step applies the changed setting inside the running node, and then records it in the VM's
-  /// metadata.
+  /// A step inside the running node, which then records the setting in the VM's metadata.
   case live
-  /// The changed setting takes effect when the VM next starts.
+  /// A restart of the VM.
   case restart
-  /// The SSH keys that the VM was created with are missing from the state directory, and must be
-  /// restored.
+  /// The return of the VM's original SSH keys, which are missing from the state directory.
   case keys
-  /// The changed setting can take effect only if the node gets a new VM.
+  /// A new VM for the node.
   case reimage
-  /// The changed setting can take effect only if the whole cluster is created again.
+  /// A new cluster.
   case scratch = "from scratch"
 
   /// Orders the cases from the least destructive to the most destructive.
@@ -222,15 +202,14 @@ package enum ChangeRequirement: String, CaseIterable, Comparable, Sendable {
   private var ordinal: Int { Self.allCases.firstIndex(of: self) ?? 0 }
 }
 
-/// A VM setting whose value in the cluster file differs from the value that the VM was created
-/// with.
+/// A setting that differs between the cluster file and the VM.
 package struct MachineChange: Hashable, Sendable {
   package var part: MachinePart
-  /// The VM was created with this value of the setting.
+  /// The value with which the VM was created.
   package var made: String
-  /// The cluster file now specifies this value for the setting.
+  /// The value in the cluster file.
   package var wanted: String
-  /// The VM was created for this role.
+  /// The role for which the VM was created.
   package var role: NodeRole
 
   package init(_ part: MachinePart, made: String, wanted: String, role: NodeRole) {
@@ -240,8 +219,7 @@ package struct MachineChange: Hashable, Sendable {
     self.role = role
   }
 
-  /// Returns the settings that differ between two metadata records, in the order of
-  /// ``MachinePart``.
+  /// Returns the settings that differ, in the order of ``MachinePart``.
   package static func changes(from made: VMMetadata, to wanted: VMMetadata) -> [MachineChange] {
     MachinePart.allCases.compactMap { part in
       let old = made.parts[part] ?? "nothing"
@@ -266,8 +244,7 @@ package struct MachineChange: Hashable, Sendable {
     }
   }
 
-  /// This is the number of vCPUs or MiB of memory by which the VM shrinks, or nil for any other
-  /// change.
+  /// The number of vCPUs or MiB of memory by which the VM shrinks, or nil for any other change.
   package var reduction: Double? {
     func amount(_ text: String) -> Double? {
       if part == .vcpus { return Double(text) }
@@ -282,11 +259,9 @@ package struct MachineChange: Hashable, Sendable {
     return new >= old
   }
 
-  /// This is true if the change also requires creating or growing a file system in the guest.
   package var needsFileSystemChange: Bool { part == .disk || part == .dataDisks }
 
-  /// This explains to the operator why the changed setting needs the action that it does, such as a
-  /// restart or a new VM.
+  /// The reason why the change has its ``need``.
   package var reason: String {
     switch part {
     case .memory, .vcpus, .boot: "a running VM keeps the settings it was started with"
@@ -312,8 +287,7 @@ package struct MachineChange: Hashable, Sendable {
     }
   }
 
-  /// Describes the changed VM setting, as in `memory: 8GiB → 16GiB`. Host keys are shown as
-  /// fingerprints.
+  /// A text such as `memory: 8GiB → 16GiB`. Host keys appear as fingerprints.
   package var description: String {
     let disks = part == .dataDisks ? DataDisk.changes(from: made, to: wanted) : ""
     return "\(part.rawValue): " + (disks.isEmpty ? "\(brief(made)) → \(brief(wanted))" : disks)

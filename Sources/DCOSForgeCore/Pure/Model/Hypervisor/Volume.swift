@@ -1,7 +1,7 @@
 package struct VolumeID: Hashable, Sendable {
   package var name: String
   package var pool: String
-  /// This is the hypervisor's name in the cluster file.
+  /// The hypervisor's name in the cluster file.
   package var hypervisor: String
 
   package init(_ name: String, in pool: String, on hypervisor: String) {
@@ -14,12 +14,11 @@ package struct VolumeID: Hashable, Sendable {
 /// The observed state of a storage volume.
 package struct VolumeRecord: Hashable, Sendable {
   package var name: String
-  /// The capacity is the virtual size.
+  /// The virtual size.
   package var capacity: ByteCount
-  /// The allocation is the space that the volume occupies on the host.
+  /// The space that the volume occupies on the host.
   package var allocation: ByteCount
-  /// This is the time of the last write in seconds since 1970, or nil if libvirt does not report
-  /// it.
+  /// The time of the last write in seconds since 1970, if libvirt reports it.
   package var modified: Int64?
   package var backing: String?
 
@@ -34,8 +33,7 @@ package struct VolumeRecord: Hashable, Sendable {
 extension String {
   package var fileName: String { split(separator: "/").last.map(String.init) ?? self }
 
-  /// This is the absolute path without `.`, `..` and redundant slashes. A string that is not an
-  /// absolute path is returned unchanged.
+  /// An absolute path without `.`, `..` and redundant slashes. Any other string is unchanged.
   package var normalizedPath: String {
     guard hasPrefix("/") else { return self }
     var parts: [Substring] = []
@@ -45,8 +43,7 @@ extension String {
     return "/" + parts.joined(separator: "/")
   }
 
-  /// Returns whether two paths are equal after normalization. Symbolic links are not resolved,
-  /// because libvirt offers no way to do so.
+  /// Returns whether the normalized paths are equal. libvirt cannot resolve symbolic links.
   package func isSamePath(as other: String) -> Bool {
     self == other || normalizedPath == other.normalizedPath
   }

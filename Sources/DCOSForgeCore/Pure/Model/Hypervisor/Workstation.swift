@@ -11,8 +11,7 @@ package struct Workstation: Hashable, Sendable {
   }
 
   package struct Interface: Hashable, Sendable {
-    /// This is true if the interface is administratively up, which a bridge without VMs can be
-    /// although it has no carrier.
+    /// Whether the interface is administratively up, as a bridge without VMs or carrier can be.
     package var isUp: Bool
     package var addresses: [IPv4Address]
 
@@ -25,21 +24,20 @@ package struct Workstation: Hashable, Sendable {
   /// A problem on the workstation that can keep its local libvirt daemon from working.
   package enum HostDefect: Sendable {
     case noQEMUImg, noDnsmasq, noIptables, noNft, noTun, noVirtlogd
-    /// Another program listens on the DNS port over TCP on all IPv4 addresses.
+    /// Another program that listens on the DNS port over TCP on all IPv4 addresses.
     case dnsPortTaken
-    /// Another socket is bound to the port on all addresses. Its socket options cannot be read, and
-    /// may still allow dnsmasq to bind.
+    /// Another socket on the port on all addresses. Its options cannot be read, and may still allow
+    /// dnsmasq to bind.
     case dnsPortBound, dhcpPortBound
     case ufwEnabled
-    /// libvirt's network.conf selects this firewall backend.
+    /// The firewall backend that libvirt's network.conf selects.
     case usesIptables, usesNftables
   }
 
   package enum Program: String, CaseIterable, Sendable {
     case curl, ssh, tar, xorriso
 
-    /// Returns what this cluster needs the workstation program for, or nil if it does not need the
-    /// program.
+    /// Returns what the cluster needs the program for, or nil if it does not need it.
     package func purpose(in spec: ClusterSpec) -> String? {
       switch self {
       case .curl:
@@ -59,22 +57,20 @@ package struct Workstation: Hashable, Sendable {
 
   package var missingPrograms: Set<Program>
   package var routes: [Route]
-  /// This tells whether the kernel's clock is synchronized, and is nil if the kernel does not
-  /// report it.
+  /// Whether the kernel's clock is synchronized, if the kernel reports it.
   package var isClockSynchronised: Bool?
-  /// This explains why the workstation's clock synchronization status could not be read.
+  /// The reason why ``isClockSynchronised`` could not be read.
   package var clockError = ""
-  /// This is the expected path of the KVM device, or nil if the device should not be checked.
+  /// The expected path of the KVM device, or nil to skip its check.
   package var kvmDevice: String?
-  /// The interfaces are keyed by name, and the dictionary is empty if they were not read.
+  /// The interfaces by name, or none if they were not read.
   package var interfaces: [String: Interface] = [:]
   package var hostDefects: Set<HostDefect> = []
   /// The rules of iptables and nftables, or nil if neither could be queried.
   package var firewall: Firewall?
-  /// This error is set if the temporary directory is unusable, so that no seed image can be built.
+  /// The error of an unusable temporary directory, without which no seed image can be built.
   package var temporaryDirectoryFault: ForgeError?
-  /// This maps a hypervisor's name to the reason why a new pool could not be created in its
-  /// intended directory.
+  /// The reason why a new pool could not be created in its directory, by hypervisor name.
   package var poolObstacles: [String: String] = [:]
 
   package init(

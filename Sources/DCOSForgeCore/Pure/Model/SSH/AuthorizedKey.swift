@@ -3,16 +3,15 @@ internal import FoundationEssentials
 /// A line of an `authorized_keys` file, with options, type, key and comment (see sshd(8)).
 package struct AuthorizedKey: Hashable, Sendable {
   package let line: String
-  /// The Base64 blob identifies the key regardless of its options and comment.
+  /// The Base64 text that identifies the key regardless of its options and comment.
   package let blob: String
   package let type: String
-  /// These are the options before the key type. They are nil if that text is not a single field, in
-  /// which case sshd skips the line.
+  /// The options before the key type, or nil if sshd skips the line as they are not one field.
   package let options: String?
-  /// The comment is everything after the key, including whitespace.
+  /// Everything after the key, including whitespace.
   package let comment: String
 
-  /// Returns nil for a comment line or a line without a key.
+  /// Parses a line, or returns nil for a comment or a line without a key.
   package init?(_ line: String) {
     let first = Self.field(of: line.drop(while: \.isWhitespace), endedBy: " \t")
     let fields = [first] + line[first.endIndex...].split(whereSeparator: \.isWhitespace)
@@ -42,8 +41,7 @@ package struct AuthorizedKey: Hashable, Sendable {
     }
   }
 
-  /// Returns the text up to the first separator outside double quotes. A backslash escapes only a
-  /// quote.
+  /// Returns the text up to the first unquoted separator. A backslash escapes only a quote.
   package static func field(of text: Substring, endedBy separators: String) -> Substring {
     var isQuoted = false
     var isEscaped = false
@@ -54,8 +52,7 @@ package struct AuthorizedKey: Hashable, Sendable {
     }
   }
 
-  /// The label is the fingerprint and the comment, as `ssh-keygen -l` prints them. It is safe to
-  /// store in XML.
+  /// The fingerprint and the comment, as `ssh-keygen -l` prints them, and safe to store in XML.
   package var label: String {
     let words = comment.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     let name = words.unicodeScalars.prefix(80).filter {

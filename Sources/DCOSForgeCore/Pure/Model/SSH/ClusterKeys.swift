@@ -1,9 +1,8 @@
 /// A cluster's SSH keys, which allow even the first connection to a node to verify its host key.
 package struct ClusterKeys: Hashable, Sendable {
-  /// One node's host key, and its generation number, which each wipe increments.
   package struct Host: Hashable, Sendable {
     package var key: HostKey
-    /// The generation starts at 1, and each wipe of the node increments it.
+    /// The generation, which starts at 1.
     package var generation: Int
 
     package init(key: HostKey, generation: Int) {
@@ -14,11 +13,11 @@ package struct ClusterKeys: Hashable, Sendable {
 
   /// An Ed25519 host key pair.
   package struct HostKey: Hashable, Sendable {
-    /// This is the content of the OpenSSH private key file, and must be kept secret.
+    /// The content of the OpenSSH private key file, which must be kept secret.
     package var privateText: String
-    /// The line has the form `ssh-ed25519 AAAA… comment`.
+    /// A line of the form `ssh-ed25519 AAAA… comment`.
     package var publicLine: String
-    /// This is the raw Ed25519 public key, which has 32 bytes.
+    /// The raw public key (32 bytes).
     package var publicBytes: [UInt8]
 
     package init(privateText: String, publicLine: String, publicBytes: [UInt8]) {
@@ -28,16 +27,15 @@ package struct ClusterKeys: Hashable, Sendable {
     }
   }
 
-  /// This is the public line of the cluster's user key, which can log in to every node.
+  /// The public line of the cluster's user key, which can log in to every node.
   package var userPublicLine: String
   package var hosts: [NodeName: Host]
-  /// This gives the error for each node whose stored key is unusable, and which therefore has no
-  /// entry in `hosts`.
+  /// The error for each node whose stored key is unusable, and that is therefore not in `hosts`.
   package var faults: [NodeName: ForgeError] = [:]
-  /// This gives the error for each node that these keys cannot log in to. Such a node's entry in
-  /// `hosts` serves only to compute a plan, and not to connect.
+  /// The error for each node that these keys cannot log in to. Its entry in `hosts` serves only to
+  /// compute a plan, and not to connect.
   package var missing: [NodeName: ForgeError] = [:]
-  /// This is the path of the state directory that holds the keys. It is used only in messages.
+  /// The path of the state directory that holds the keys, for messages only.
   package var directory = ""
 
   package init(userPublicLine: String, hosts: [NodeName: Host]) {
@@ -45,7 +43,7 @@ package struct ClusterKeys: Hashable, Sendable {
     self.hosts = hosts
   }
 
-  /// Returns a node's SSH address and expected host key, or nil if its host key is not known.
+  /// Returns a node's endpoint, or nil if its host key is not known.
   package func endpoint(_ node: NodeSpec, _ ssh: SSHSpec) -> NodeEndpoint? {
     if let login = node.existing?.login {
       return NodeEndpoint(node: node.name, address: node.address, login: login)
@@ -59,7 +57,6 @@ package struct ClusterKeys: Hashable, Sendable {
 }
 
 extension ClusterKeys {
-  /// Returns the error for a state directory that has none of the cluster's keys.
   package func missingUserKey(on subject: String) -> ForgeError {
     ForgeError(
       .unreachable, "the state directory does not have the cluster's SSH keys", on: subject,
@@ -67,8 +64,6 @@ extension ClusterKeys {
       next: Remedy.missingKeyRemedies, disposition: .final, code: .keysMissing)
   }
 
-  /// Returns the error for a state directory that has the cluster's user key, but not the node's
-  /// host key.
   package func missingHostKey(of node: NodeName) -> ForgeError {
     ForgeError(
       .unreachable, "the state directory does not have the node's host key", on: "\(node)",

@@ -4,12 +4,12 @@ import ForgeSupport
 package struct CommandResult: Hashable, Sendable {
   package enum Status: Hashable, Sendable {
     case exited(Int32)
-    /// A signal ended the command. The signal's name omits the `SIG` prefix.
+    /// The signal that ended the command, by its name without `SIG`.
     case signalled(String)
   }
 
   package struct Delay: Sendable {
-    /// This is how long the SSH login to this node was queued behind logins to other nodes.
+    /// The time for which the login was queued behind logins to other nodes.
     package var queue = Duration.zero
     package var login = Duration.zero
 
@@ -19,10 +19,9 @@ package struct CommandResult: Hashable, Sendable {
   package var status: Status
   package var standardOutput: String
   package var standardError: String
-  /// This counts the bytes of output that were discarded.
+  /// The number of bytes of output that were discarded.
   package var omitted = 0
-  /// This is the time that passed before the command started. It is zero unless the shell logs in
-  /// as part of running a command.
+  /// The time before the command started, which is zero unless the shell logged in to run it.
   @Uncompared package var delay = Delay()
 
   package init(status: Status, standardOutput: String = "", standardError: String = "") {

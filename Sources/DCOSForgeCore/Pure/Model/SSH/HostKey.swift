@@ -1,14 +1,12 @@
 import ForgeSupport
 internal import FoundationEssentials
 
-/// Converts a public Ed25519 SSH host key between raw bytes, a `.pub` line, a `known_hosts` line
-/// and a fingerprint.
+/// The formats of a public Ed25519 host key.
 package enum HostKey {
   package static let algorithm = "ssh-ed25519"
-  /// cloud-init writes the node's private host key to this path, where sshd reads it.
+  /// The path at which cloud-init writes the node's private host key for sshd.
   package static let privatePath = "/etc/ssh/ssh_host_ed25519_key"
-  /// In the wire format, the 32 key bytes follow this header: the length-prefixed algorithm name
-  /// and the key length (RFC 8709).
+  /// The algorithm name and the lengths that precede the key in the wire format (RFC 8709).
   private static let head = [0, 0, 0, 11] + Array(algorithm.utf8) + [0, 0, 0, 32]
 
   package static func blob(of publicKey: [UInt8]) -> [UInt8] { head + publicKey }
@@ -22,8 +20,7 @@ package enum HostKey {
     "\(algorithm) \(base64(of: publicKey))"
   }
 
-  /// Returns the 32 key bytes from a line of a `.pub` file, or nil if the line is not an Ed25519
-  /// key.
+  /// Returns the 32 bytes of the key in a line of a `.pub` file, if it is an Ed25519 key.
   package static func publicKey(inLine line: String) -> [UInt8]? {
     let words = line.split(separator: " ")
     guard words.count > 1, words[0] == algorithm, let blob = Data(base64Encoded: String(words[1])),

@@ -6,7 +6,7 @@ package struct KeyBlob {
   package let type: String
   private let fields: [ArraySlice<UInt8>]
 
-  /// Returns nil unless the blob has exactly the number of fields that its key type requires.
+  /// Parses a blob, which must have exactly the number of fields that its key type requires.
   package init?(_ base64: String) {
     guard var rest = Data(base64Encoded: base64).map({ [UInt8]($0)[...] }) else { return nil }
     var fields: [ArraySlice<UInt8>] = []
@@ -33,8 +33,7 @@ package struct KeyBlob {
     return modulus.count * 8 - (modulus.first?.leadingZeroBitCount ?? 0)
   }
 
-  /// This is true if OpenSSH supports the key type and, for an elliptic curve key, the point has
-  /// the correct length.
+  /// Whether OpenSSH supports the key type and any elliptic curve point has the correct length.
   package var isReadable: Bool {
     switch type {
     case "ssh-ed25519", "sk-ssh-ed25519@openssh.com": fields[1].count == 32

@@ -1,15 +1,13 @@
 import ForgeSupport
 
-/// Checks an entry of `ssh.authorized_keys` for mistakes that would make sshd reject or misread it.
+/// A search for mistakes that would make sshd reject or misread an entry of `ssh.authorized_keys`.
 /// The rules follow auth2-pubkey.c, auth-options.c, addrmatch.c and sshkey.h of OpenSSH 7.4 and
 /// later.
 package struct KeyEntryReview {
-  /// A problem with an entry of `ssh.authorized_keys`. The message is printed after the entry's key
-  /// path in the cluster file, and completes that sentence.
+  /// A problem with an entry. The message completes a sentence that begins with its key path.
   package typealias Fault = (id: String, message: String, hint: String)
 
-  /// This is the nodes' published cloud image, or nil if the operator supplies a custom image,
-  /// which may have the latest OpenSSH.
+  /// The nodes' published image, or nil for a custom one, which may have the latest OpenSSH.
   private let image: CloudImage?
 
   package init(image: CloudImage?) { self.image = image }
@@ -24,13 +22,12 @@ package struct KeyEntryReview {
     "command", "environment", "expiry-time", "from", "permitlisten", "permitopen", "principals",
     "tunnel",
   ]
-  /// This maps each option that OpenSSH 7.4 lacks to the first version that supports it.
+  /// The first version that supports each option that OpenSSH 7.4 lacks.
   private static let since: [String: (Int, Int)] = [
     "expiry-time": (7, 7), "permitlisten": (7, 8), "touch-required": (8, 2),
     "verify-required": (8, 4),
   ]
-  /// This is the maximum length of a line, which is `SSH_MAX_PUBKEY_BYTES` minus the line break and
-  /// the terminating NUL.
+  /// `SSH_MAX_PUBKEY_BYTES` minus the line break and the terminating NUL.
   private static let lineLimit = 16382
 
   package func fault(in line: String) -> Fault? {

@@ -1,17 +1,15 @@
 /// A node's SSH address and the host key that it must present.
 package struct NodeEndpoint: Hashable, Sendable {
-  /// The node's name is used only in messages.
+  /// The node's name, for messages only.
   package var node: NodeName
   package var address: IPv4Address
   package var port: Int
   package var user: String
-  /// This is the Ed25519 public key (32 bytes) that the node's sshd must present.
+  /// The public Ed25519 key (32 bytes).
   package var hostKey: [UInt8]
-  /// This local socket is forwarded to the node's sshd. If nil, the address and port are used
-  /// directly.
+  /// A local socket that is forwarded to the node's sshd, or nil to connect directly.
   package var socket: String?
-  /// For a node of an imported cluster, these are the operator's own SSH settings, which replace
-  /// the endpoint's address, port, user and host key.
+  /// The SSH settings of an imported node, which replace the address, port, user and host key.
   package var login: OperatorLogin?
 
   package init(node: NodeName, address: IPv4Address, port: Int, user: String, hostKey: [UInt8]) {

@@ -1,15 +1,14 @@
-/// Describes how OpenSSH 9.8 and later block a client's address (`PerSourcePenalties`, srclimit.c).
+/// The blocking of a client's address by OpenSSH 9.8 and later (`PerSourcePenalties`, srclimit.c).
 ///
 /// A refused login adds a penalty of 5 s, a connection without a login 1 s, and an expired
 /// `LoginGraceTime` 10 s. Penalties accumulate, and expire in real time. Above 15 s, sshd drops
 /// every connection from the address until the penalties have expired. A dropped connection adds no
 /// penalty.
 package enum SSHPenalty {
-  /// Refused logins that are at least this far apart never accumulate a penalty.
+  /// The interval at which refused logins never accumulate a penalty.
   package static let pause = Duration.seconds(6)
 
-  /// sshd sends this text instead of its banner to a blocked address, and to connections beyond
-  /// `MaxStartups`.
+  /// The text that replaces sshd's banner for a blocked address, and beyond `MaxStartups`.
   package static let notice = "Not allowed at this time"
 
   package static let advice =

@@ -3,7 +3,7 @@ package import ForgeSupport
 /// The content of an upload, taken from memory or from a local file.
 package enum ByteSource: Hashable, Sendable {
   case bytes([UInt8])
-  /// The content is an entire local file. `sum` is its checksum, if that was computed earlier.
+  /// An entire local file, with its checksum if that was computed earlier.
   case file(path: String, size: Int64, sum: SHA256Sum? = nil)
 
   package var count: Int64 {
@@ -13,8 +13,7 @@ package enum ByteSource: Hashable, Sendable {
     }
   }
 
-  /// Throws if `hash`, which covers the uploaded bytes, differs from the checksum that was computed
-  /// for the file before the upload.
+  /// Throws if the `hash` of the uploaded bytes differs from the file's earlier checksum.
   package func check(
     _ hash: borrowing SHA256, _ category: ForgeError.Category
   ) throws(ForgeError) {

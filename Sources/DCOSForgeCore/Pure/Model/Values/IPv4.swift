@@ -1,11 +1,10 @@
 package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertible {
-  /// The value is in host byte order, so 10.1.1.8 is `0x0A01_0108`.
+  /// The value in host byte order, so that 10.1.1.8 is `0x0A01_0108`.
   package let rawValue: UInt32
 
   package init(rawValue: UInt32) { self.rawValue = rawValue }
 
-  /// Parses a dotted quad as strictly as `inet_pton` does, accepting only four decimal numbers
-  /// without leading zeros.
+  /// Parses four decimal numbers without leading zeros, as strictly as `inet_pton` does.
   package init?(_ text: some StringProtocol) {
     let parts = String(text).utf8.split(
       separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
@@ -26,12 +25,10 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
     "\(rawValue >> 24).\(rawValue >> 16 & 0xFF).\(rawValue >> 8 & 0xFF).\(rawValue & 0xFF)"
   }
 
-  /// Returns the address `offset` positions higher, or nil if that is outside the address space.
   package func advanced(by offset: Int) -> IPv4Address? {
     UInt32(exactly: Int(rawValue) + offset).map(IPv4Address.init(rawValue:))
   }
 
-  /// Orders addresses numerically, so that 10.1.1.9 precedes 10.1.1.10.
   package static func < (one: IPv4Address, other: IPv4Address) -> Bool {
     one.rawValue < other.rawValue
   }
@@ -42,7 +39,6 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
   package let address: IPv4Address
   package let prefixLength: Int
 
-  /// Returns nil if the prefix length is not between 0 and 32, or if the address has host bits set.
   package init?(address: IPv4Address, prefixLength: Int) {
     guard (0...32).contains(prefixLength) else { return nil }
     self.address = address
@@ -50,8 +46,7 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
     guard address.rawValue & ~mask.rawValue == 0 else { return nil }
   }
 
-  /// Parses CIDR notation such as `10.1.1.0/24`, and returns nil if it is malformed or has host
-  /// bits set.
+  /// Parses CIDR notation such as `10.1.1.0/24`.
   package init?(_ text: some StringProtocol) {
     let parts = text.split(separator: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, let address = IPv4Address(parts[0]), parts[1].utf8.count <= 2,
@@ -65,8 +60,7 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
     IPv4Address(rawValue: prefixLength == 0 ? 0 : ~UInt32(0) << UInt32(32 - prefixLength))
   }
 
-  /// This is the network's highest address, which is a true broadcast address only for prefixes up
-  /// to /30.
+  /// The highest address, which is a true broadcast address only for prefixes up to /30.
   package var broadcast: IPv4Address {
     IPv4Address(rawValue: address.rawValue | ~mask.rawValue)
   }
@@ -76,8 +70,7 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
     candidate.rawValue & mask.rawValue == address.rawValue
   }
 
-  /// Returns whether a host may use the address, which excludes the network and broadcast addresses
-  /// for prefixes up to /30.
+  /// Returns whether a host may use the address.
   package func isHost(_ candidate: IPv4Address) -> Bool {
     contains(candidate) && (prefixLength > 30 || (candidate != address && candidate != broadcast))
   }
@@ -90,10 +83,10 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
 }
 
 package struct MACAddress: Hashable, Sendable, CustomStringConvertible {
-  /// The MAC address has 48 bits, and its first octet is the most significant.
+  /// The 48 bits, with the first octet as the most significant.
   package let rawValue: UInt64
 
-  /// Parses six hexadecimal octets separated by colons, and returns nil for anything else.
+  /// Parses six hexadecimal octets separated by colons.
   package init?(_ text: some StringProtocol) {
     let parts = text.split(separator: ":", omittingEmptySubsequences: false)
     guard parts.count == 6 else { return nil }
@@ -106,14 +99,12 @@ package struct MACAddress: Hashable, Sendable, CustomStringConvertible {
     self.rawValue = bits
   }
 
-  /// Derives a node's MAC address from its IPv4 address. The result is the locally administered
-  /// prefix `02:dc` followed by the four octets, so it survives a wipe and is as unique as the IPv4
-  /// address.
+  /// Creates a MAC address from the locally administered prefix `02:dc` and the four octets, so
+  /// that it survives a wipe and is as unique as the IPv4 address.
   package init(for address: IPv4Address) {
     self.rawValue = 0x02DC_0000_0000 | UInt64(address.rawValue)
   }
 
-  /// This is true if the multicast bit is clear and the address is not all zeros.
   package var isUnicast: Bool { rawValue >> 40 & 1 == 0 && rawValue != 0 }
 
   package var description: String {

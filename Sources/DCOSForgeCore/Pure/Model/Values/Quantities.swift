@@ -3,13 +3,12 @@ package import ForgeSupport
 package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertible {
   package let bytes: Int64
 
-  /// Creates a size from a number of bytes, clamping a negative number to zero.
   package init(bytes: Int64) { self.bytes = max(0, bytes) }
 
   package static func gibibytes(_ number: Int64) -> ByteCount { ByteCount(bytes: number << 30) }
   package static func mebibytes(_ number: Int64) -> ByteCount { ByteCount(bytes: number << 20) }
 
-  /// The units are ordered from largest to smallest.
+  /// The units, from largest to smallest.
   static let units: [(suffix: String, shift: Int64)] = [
     ("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10),
   ]
@@ -31,7 +30,7 @@ package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertibl
     self.bytes = number << unit.shift
   }
 
-  /// The description uses the largest binary unit that is exact, such as `8GiB` or `1536MiB`.
+  /// The size in the largest binary unit that is exact, such as `8GiB` or `1536MiB`.
   package var description: String {
     for unit in Self.units where bytes > 0 && bytes % (1 << unit.shift) == 0 {
       return "\(bytes >> unit.shift)\(unit.suffix)"
@@ -47,7 +46,6 @@ package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertibl
 
 /// A DC/OS version, such as 1.11.2.
 package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConvertible {
-  /// This version is installed unless the cluster file names another.
   package static let `default` = DCOSVersion(1, 11, 2)
 
   package let major: Int
@@ -60,7 +58,7 @@ package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConverti
     self.patch = patch
   }
 
-  /// Parses three decimal numbers separated by dots, and returns nil for anything else.
+  /// Parses three decimal numbers separated by dots.
   package init?(_ text: some StringProtocol) {
     let parts = String(text).utf8.split(
       separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
@@ -84,7 +82,7 @@ package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConverti
 package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
   package let description: String
 
-  /// Parses 64 hexadecimal digits of either case, and returns nil for anything else.
+  /// Parses 64 hexadecimal digits of either case.
   package init?(_ text: some StringProtocol) {
     guard text.utf8.count == 64, text.allSatisfy({ $0.isASCII && $0.isHexDigit }) else {
       return nil
@@ -99,7 +97,6 @@ package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
     self.description = Self.hexadecimal(SHA256.digest(of: bytes))
   }
 
-  /// Returns two lowercase hexadecimal digits for each byte.
   package static func hexadecimal(_ bytes: [UInt8]) -> String {
     var text: [UInt8] = []
     text.reserveCapacity(2 * bytes.count)
@@ -114,8 +111,7 @@ package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ByteCount {
-  /// This short form for messages has one decimal in the largest binary unit that fits, such as
-  /// `7.3 GiB`.
+  /// A short form for messages, such as `7.3 GiB`.
   package var rounded: String {
     for unit in Self.units where bytes >> unit.shift > 0 {
       let tenths = ((bytes >> (unit.shift - 10)) * 10) >> 10

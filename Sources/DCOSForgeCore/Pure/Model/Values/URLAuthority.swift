@@ -2,9 +2,9 @@
 /// required. It accepts text that a URL parser would reject, so that an error message can say what
 /// is wrong.
 package struct URLAuthority: Hashable, Sendable {
-  /// The host is a name, an IPv4 address, or an IPv6 address in brackets.
+  /// A name, an IPv4 address, or an IPv6 address in brackets.
   package let host: String
-  /// This is the text after the colon that follows the host, or nil if there is no colon.
+  /// The text after the colon that follows the host, if there is a colon.
   package let port: String?
 
   package init(of url: some StringProtocol) {
@@ -18,10 +18,9 @@ package struct URLAuthority: Hashable, Sendable {
     port = colon.map { String(place[$0...].dropFirst()) }
   }
 
-  /// This explains why the host or port is malformed, and is nil if both are valid.
+  /// The reason, if any, why the host or port is malformed.
   package var fault: String? { hostFault ?? portFault }
 
-  /// This explains why the host is malformed, and is nil if it is valid.
   package var hostFault: String? {
     if host.isEmpty { return "the URL has no host" }
     if host.contains(where: { "<>{}$%".contains($0) }), !host.hasPrefix("[") {
@@ -41,7 +40,6 @@ package struct URLAuthority: Hashable, Sendable {
     return isName && !host.contains("..") ? nil : "the host is not a valid host name"
   }
 
-  /// This explains why the port is malformed, and is nil if it is valid or absent.
   package var portFault: String? {
     guard let port, !port.isEmpty else { return nil }
     return Int(port).map((1...65535).contains) == true

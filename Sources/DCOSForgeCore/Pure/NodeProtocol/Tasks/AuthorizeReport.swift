@@ -12,8 +12,7 @@ extension NodeScript {
 
 /// The result of authorizing an SSH key for an account on a node.
 package struct AuthorizeReport: Hashable, Sendable {
-  /// The result that a node prints after it was asked to authorize an SSH key. Its state is
-  /// `added`, `present` or `claimed`.
+  /// The node's result, whose state is `added`, `present` or `claimed`.
   private struct Record: Codable, Hashable {
     static let kind = "authorized"
 
@@ -21,18 +20,14 @@ package struct AuthorizeReport: Hashable, Sendable {
     var other: String?
   }
 
-  /// On a machine that dcosforge did not create, this file records which cluster and node the
-  /// machine belongs to.
+  /// The file that records which cluster and node an existing machine belongs to.
   package static let claimPath = "/var/lib/dcosforge/claim"
 
-  /// This is true if the account did not already authorize the key.
+  /// Whether the account did not already authorize the key.
   package var isNew: Bool
-  /// This names the cluster and node that the machine already belongs to if that is not the
-  /// requested node, and is nil otherwise. If it is set, nothing was changed.
+  /// The other cluster and node that the machine belongs to. If it is set, nothing was changed.
   package var other: String?
 
-  /// Parses the result of authorizing an SSH key on a node. Throws a `step` error if the node's
-  /// script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "authorizing the user key"
     let name = node.description
@@ -42,13 +37,12 @@ package struct AuthorizeReport: Hashable, Sendable {
     other = record.state == "claimed" ? record.other ?? "" : nil
   }
 
-  /// Returns the output that the node script would print after authorizing a key.
+  /// Returns the output that a node would print after authorizing a key.
   package static func text(isNew: Bool) -> String {
     NodeReport.line(Record.kind, Record(state: isNew ? "added" : "present")) + NodeReport.end
   }
 
-  /// Returns the output that a machine would print when asked to authorize an SSH key while it
-  /// belongs to another cluster or node.
+  /// Returns the output of a machine that belongs to another cluster or node.
   package static func text(claimedBy other: String) -> String {
     NodeReport.line(Record.kind, Record(state: "claimed", other: other)) + NodeReport.end
   }

@@ -2,21 +2,19 @@ package import ForgeModel
 
 /// The checksum of a file on a node, as ``NodeTask/checksum(path:)`` reports it.
 package struct ChecksumReport: Hashable, Sendable {
-  /// This is the file's SHA-256 as 64 digits, or nil if the file does not exist.
+  /// The SHA-256 as 64 digits, or nil if the file does not exist.
   package var sum: String?
 
   package init(_ result: CommandResult) {
     sum = result.standardOutput.split(whereSeparator: \.isWhitespace).first.map(String.init)
   }
 
-  /// Returns a shell command that prints a file's SHA-256. It needs neither root nor the helper
-  /// functions of dcosforge's node scripts.
+  /// Returns a command that prints a file's SHA-256, and needs neither root nor the prelude.
   static func command(for path: String) -> String {
     "sha256sum < \(path.shellQuoted) 2>/dev/null | cut -d' ' -f1"
   }
 
-  /// Returns the output that the checksum command on a node would print for a file with this
-  /// checksum, where nil means that the file does not exist.
+  /// Returns the output that a node would print for this checksum, or for a missing file if nil.
   package static func text(_ sum: SHA256Sum?) -> String {
     sum.map { $0.description + "\n" } ?? ""
   }

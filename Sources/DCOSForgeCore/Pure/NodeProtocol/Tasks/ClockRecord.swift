@@ -18,13 +18,11 @@ package struct ClockRecord: Hashable, Codable, Sendable {
   static let kind = "clock"
 
   package var isSynchronised: Bool
-  /// This is the kernel's error estimate, or nil if it could not be read. DC/OS rejects more than
-  /// 100 ms.
+  /// The kernel's error estimate, or nil if it could not be read. DC/OS rejects more than 100 ms.
   package var errorMilliseconds: Double?
-  /// This names the clock's time source, for use in messages.
+  /// The name of the time source, for messages.
   package var source: String
-  /// chronyd still has to move the clock forward by this much, or backward if negative. It is nil
-  /// if chronyd was not queried.
+  /// The time by which chronyd still has to move the clock forward, or nil if it was not queried.
   package var lagSeconds: Double?
 
   package init(isSynchronised: Bool, errorMilliseconds: Double?, source: String) {
@@ -44,24 +42,22 @@ package struct ClockRecord: Hashable, Codable, Sendable {
       .flatMap { abs($0) < 3.2e9 ? $0 : nil }
   }
 
-  /// This is true if DC/OS would accept the clock.
+  /// Whether DC/OS would accept the clock.
   package var isGood: Bool { isSynchronised && (errorMilliseconds ?? 0) <= 100 }
 }
 
 extension ClockRecord {
-  /// A time server that trusts its own clock, as the bootstrap node may, reports this as its
-  /// ``source``.
+  /// The ``source`` of a time server that trusts its own clock, as the bootstrap node may.
   package static let local = "local"
 
-  /// Parses the output of ``NodeTask/clock``. Throws a `step` error if the script failed or its
-  /// output is truncated.
+  /// Parses the output of ``NodeTask/clock``.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the clock"
     let report = try NodeReport(result, of: action, on: node.description)
     self = try report.record(Self.kind, of: action, on: node.description)
   }
 
-  /// Returns the output that the clock-reading script would print on a node with this clock state.
+  /// Returns the output that a node would print for this record.
   package static func text(_ record: Self) -> String {
     NodeReport.line(kind, record) + NodeReport.end
   }

@@ -12,7 +12,6 @@ struct MesosSummary {
     var domain: FaultDomain?
   }
 
-  /// The only agent attribute that is decoded is `public_ip`, which marks a public agent.
   struct Attributes: Decodable {
     private enum CodingKeys: String, CodingKey { case isPublic = "public_ip" }
 
@@ -39,7 +38,7 @@ struct MesosSummary {
     var hostname: String?
     var active: Bool?
     var used: MesosResources
-    /// This counts the framework's unfinished tasks, and is nil if Mesos reports an invalid count.
+    /// The number of unfinished tasks, or nil if Mesos reports an invalid count.
     var tasks: Int?
 
     init(from decoder: any Decoder) throws {
@@ -56,7 +55,6 @@ struct MesosSummary {
     }
   }
 
-  /// The region and zone of a machine, if Mesos knows them.
   struct FaultDomain: Decodable {
     struct Place: Decodable {
       var name: String
@@ -80,8 +78,6 @@ struct MesosSummary {
   var slaves: [Slave]
   var frameworks: [Framework]
 
-  /// Extracts the Mesos leader's `state-summary` from the output of a node's script. Throws a
-  /// `step` error if the output contains no valid one.
   init(_ report: NodeReport, of action: String, on node: NodeSpec) throws(ForgeError) {
     let reading = try report.answer(to: .summary, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos master", on: node)
@@ -96,8 +92,6 @@ struct MesosSummary {
 }
 
 extension HTTPResult {
-  /// Decodes the JSON response body, and throws a `step` error if the request failed or the body
-  /// cannot be decoded.
   func answer<Value: Decodable>(
     _ type: Value.Type, from who: String, on node: NodeSpec
   ) throws(ForgeError) -> Value {
@@ -136,13 +130,13 @@ package struct NodesReport: Hashable, Sendable {
       case leader = "master (leader)"
     }
 
-    /// The host name is the one that Mesos or Mesos-DNS reports.
+    /// The host name that Mesos or Mesos-DNS reports.
     package var hostname: String
     package var ip: String
-    /// Mesos assigned this ID to the master or agent. It is nil if Mesos reports none.
+    /// The ID that Mesos assigned, if it reports one.
     package var id: String?
     package var kind: Kind
-    /// This tells whether Mesos considers the agent active, and is nil for masters.
+    /// Whether Mesos considers the agent active, or nil for a master.
     package var isActive: Bool?
     package var region: String?
     package var zone: String?
@@ -162,10 +156,10 @@ package struct NodesReport: Hashable, Sendable {
   }
 
   package var leader: String
-  /// The agents come first and the masters last, each sorted by address.
+  /// The agents and then the masters, each sorted by address.
   package var members: [Member]
-  /// This is the reason why Mesos-DNS could not list the masters, or nil if it listed them. After
-  /// such a failure, the masters are taken from the cluster file.
+  /// The reason, if any, why Mesos-DNS could not list the masters. They then come from the cluster
+  /// file.
   package var mesosDNSFailure: String?
 
   private struct Master: Decodable {
@@ -187,8 +181,7 @@ package struct NodesReport: Hashable, Sendable {
     var ip: String
   }
 
-  /// Parses the response to ``ClusterQuery/nodes``. Throws a `step` error if the output is
-  /// truncated or no leader responded.
+  /// Parses the response to ``ClusterQuery/nodes``.
   package init(
     _ result: CommandResult, on node: NodeSpec, of spec: ClusterSpec
   ) throws(ForgeError) {
@@ -256,27 +249,25 @@ package struct ServicesReport: Hashable, Sendable {
   /// A service, which Mesos calls a framework.
   package struct Service: Hashable, Sendable {
     package var name: String
-    /// The service's scheduler runs on this host.
+    /// The host on which the scheduler runs.
     package var host: String
-    /// An active service receives resource offers.
+    /// Whether the service receives resource offers.
     package var isActive: Bool
-    /// This counts the tasks that have not finished. It is nil, as are the resource amounts, if
-    /// Mesos reports no valid number.
+    /// The number of unfinished tasks. Like the resources, it is nil if Mesos's value is invalid.
     package var tasks: Int?
     package var cpus: Double?
-    /// The service's tasks use this much memory, in MiB.
+    /// The memory that the tasks use, in MiB.
     package var memory: Double?
-    /// The service's tasks use this much disk space, in MiB.
+    /// The disk space that the tasks use, in MiB.
     package var disk: Double?
     package var id: String
   }
 
   package var leader: String
-  /// The services are sorted by name.
+  /// The services, sorted by name.
   package var services: [Service]
 
-  /// Parses the response to ``ClusterQuery/services``. Throws a `step` error if the output is
-  /// truncated or no leader responded.
+  /// Parses the response to ``ClusterQuery/services``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "listing the services"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -296,8 +287,7 @@ package struct ServicesReport: Hashable, Sendable {
 package struct MarathonReport: Hashable, Sendable {
   package var content: JSONValue
 
-  /// Parses the response to ``ClusterQuery/marathon``. Throws a `step` error if the output is
-  /// truncated or is not a JSON object.
+  /// Parses the response to ``ClusterQuery/marathon``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let report = try NodeReport(result, of: action, on: node.name.description)

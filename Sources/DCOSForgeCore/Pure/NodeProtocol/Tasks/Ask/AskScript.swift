@@ -9,8 +9,7 @@ extension NodeScript {
       PackageResources.ask_sh, encodesBodiesAsBase64: question == .workloads)
   }
 
-  /// Returns a node script that sends HTTP requests and prints each response as a JSON line named
-  /// after its request.
+  /// Returns a script that prints each HTTP response as a record named after its request.
   static func requests(
     _ requests: [(name: String, url: String, body: String)], _ task: [UInt8],
     encodesBodiesAsBase64: Bool = false

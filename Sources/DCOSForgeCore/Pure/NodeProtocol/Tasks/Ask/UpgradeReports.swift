@@ -9,12 +9,10 @@ package struct DeploymentsReport: Hashable, Sendable {
     var affectedPods: [String]?
   }
 
-  /// This names the apps and pods being deployed. A deployment that names none is listed by its own
-  /// ID.
+  /// The apps and pods being deployed, and the ID of each deployment that names none.
   package var apps: [String]
 
-  /// Parses the response to ``ClusterQuery/deployments``. Throws a `step` error if the output is
-  /// truncated or is not a list of deployments.
+  /// Parses the response to ``ClusterQuery/deployments``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -73,29 +71,26 @@ package struct AgentStateReport: Hashable, Sendable {
     var ended: [Framework]?
   }
 
-  /// The master assigns this ID, which is empty until the agent first registers.
+  /// The ID that the master assigns, which is empty until the agent first registers.
   package var id: String
-  /// The agent process started at this time, in seconds since 1970.
+  /// The start of the agent's process, in seconds since 1970.
   var startTime: Double?
-  /// These are the IDs of the running tasks, excluding the test tasks that dcosforge itself
-  /// launches.
+  /// The IDs of the running tasks, without trial tasks.
   package var running: Set<String> = []
-  /// This has the name of each running task, or its ID if it has no name.
+  /// The name of each running task, or its ID if it has none.
   package var runningNames: [String] = []
-  /// These are the IDs of tasks that finished successfully or that their framework killed.
+  /// The IDs of tasks that finished successfully or that their framework killed.
   package var finished: Set<String> = []
   package var volumes: Set<PersistentVolume> = []
-  /// This gives the CPUs, and the MiB of memory, that are not dynamically reserved. A resource with
-  /// no dynamic reservations has no entry.
+  /// The CPUs and MiB of memory that are not dynamically reserved. A resource with no dynamic
+  /// reservations has no entry.
   package var unreserved: [MachinePart: Double] = [:]
-  /// These are the agent's Mesos attributes, spelled as they were when the agent was started.
+  /// The attributes, spelled as they were when the agent started.
   package var attributes = AgentAttributes("")
-  /// This is true if the agent's `reconfiguration_policy` is `additive`, as DC/OS configures it, so
-  /// that it may restart with additional attributes.
+  /// Whether the agent may restart with more attributes, as DC/OS configures it.
   package var allowsAddedAttributes = false
 
-  /// Parses the response to ``ClusterQuery/agentState``. Throws a `step` error if the output is
-  /// truncated or cannot be decoded.
+  /// Parses the response to ``ClusterQuery/agentState``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying the Mesos agent"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -130,12 +125,10 @@ package struct AgentStateReport: Hashable, Sendable {
     }
   }
 
-  /// This text has the agent's ID and the IDs of its running tasks, one per line, for storing on
-  /// the node.
+  /// The IDs of the agent and its running tasks, one per line, for storing on the node.
   package var note: String { ([id] + running.sorted()).joined(separator: "\n") }
 
-  /// Parses an agent's ID and the IDs of its running tasks, one per line, as they were stored on
-  /// the node. Returns nil if the text is empty.
+  /// Parses a ``note``.
   package init?(note: String) {
     let lines = ReportText.lines(note).map(String.init)
     guard let id = lines.first else { return nil }
@@ -143,9 +136,8 @@ package struct AgentStateReport: Hashable, Sendable {
     running = Set(lines.dropFirst())
   }
 
-  /// Describes how many tasks are running in `later`, and which tasks have finished or been killed
-  /// since this state. Killed tasks do not count as lost, because Marathon kills tasks whose health
-  /// checks fail.
+  /// Describes the tasks that run in `later`, and those that have ended since. Killed tasks do not
+  /// count as lost, because Marathon kills tasks whose health checks fail.
   package func tasks(in later: Self) -> String {
     let ended = running.intersection(later.finished).sorted()
     let names = ended.prefix(3).joined(separator: ", ") + (ended.count > 3 ? ", …" : "")
@@ -153,8 +145,7 @@ package struct AgentStateReport: Hashable, Sendable {
       + (ended.isEmpty ? "" : "; \(ended.count) finished or killed in the meantime: \(names)")
   }
 
-  /// Describes what was lost between this state and `later`. Returns nil if the agent kept its ID
-  /// and lost no task.
+  /// Describes the loss, if any, of the agent's ID or tasks between this state and `later`.
   package func loss(in later: Self) -> String? {
     guard later.id == id else { return "agent ID changed from \(id) to \(later.id)" }
     let lost = running.subtracting(later.running).subtracting(later.finished).sorted()

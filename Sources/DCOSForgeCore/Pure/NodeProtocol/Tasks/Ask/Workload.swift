@@ -7,14 +7,13 @@ package struct Workload: Hashable, Sendable {
   package enum Kind: String, CaseIterable, Sendable {
     case app, pod, group, job
 
-    /// This is the plural of the kind's name, which also names the kind's directory when workloads
-    /// are exported.
+    /// The plural, which also names the kind's directory in an export.
     package var plural: String { rawValue + "s" }
 
-    /// These fields of a GET response are not part of the definition. The lists come from
-    /// Marathon's `app.raml`, `pod.raml` and `group.raml`, and Metronome's `jobspec.schema.json`.
-    /// Marathon 1.6 and later do not return `ports`, `uris` or `ipAddress`, which would conflict
-    /// with the fields that replace them.
+    /// The fields of a GET response that are not part of the definition, from Marathon's
+    /// `app.raml`, `pod.raml` and `group.raml`, and Metronome's `jobspec.schema.json`. Marathon 1.6
+    /// and later do not return `ports`, `uris` or `ipAddress`, which would conflict with the fields
+    /// that replace them.
     fileprivate var readOnly: Set<String> {
       switch self {
       case .app:
@@ -36,8 +35,6 @@ package struct Workload: Hashable, Sendable {
   package let id: String
   package let content: JSONValue
 
-  /// Creates a definition from one item of a Marathon or Metronome response, and returns nil if the
-  /// item has no ID.
   init?(_ kind: Kind, response: JSONValue) {
     guard let id = response["id"]?.text else { return nil }
     self.kind = kind
@@ -54,9 +51,9 @@ package struct Workload: Hashable, Sendable {
       schedules.isEmpty ? job : job.adding([JSONValue.Member(name: "schedules", value: kept)])
   }
 
-  /// This is the workload's file in an export, such as `apps/prod_web.json` for `/prod/web`. Valid
-  /// IDs contain no underscore, so the names cannot collide. An ID that is invalid or too long for
-  /// a file name is replaced by an underscore and its SHA-256.
+  /// The file in an export, such as `apps/prod_web.json` for `/prod/web`. Valid IDs contain no
+  /// underscore, so the names cannot collide. An ID that is invalid or too long for a file name is
+  /// replaced by an underscore and its SHA-256.
   package var path: String {
     let prefix = kind == .job ? "" : "/"
     let rest = id.utf8.dropFirst(prefix.utf8.count)
@@ -76,7 +73,7 @@ package struct Workload: Hashable, Sendable {
     id.hasPrefix(TrialRequest.prefix) && content["labels"]?[TrialRequest.label] != nil
   }
 
-  /// This is the name and version of the package that Cosmos installed the workload from, if any.
+  /// The name and version of the package, if any, from which Cosmos installed the workload.
   package var packageName: String? {
     guard let labels = content["labels"], let name = labels["DCOS_PACKAGE_NAME"]?.text else {
       return nil
@@ -85,9 +82,8 @@ package struct Workload: Hashable, Sendable {
     return "\(name) \(version)"
   }
 
-  /// These are the DC/OS vendor's hosts that the definition refers to, ignoring its ID, labels and
-  /// description. All other fields are searched, not only `fetch`, because SDK schedulers keep
-  /// their tasks' URIs in environment variables.
+  /// The hosts of DC/OS's vendor that the definition refers to. More than `fetch` is searched,
+  /// because SDK schedulers keep their tasks' URIs in environment variables.
   package var vendorHosts: [VendorHost] {
     let texts = content.removing(["id", "labels", "description"]).texts
     let named = Set(texts.flatMap { VendorHost.named(in: $0) })
@@ -106,7 +102,7 @@ extension JSONValue {
     if case .string(let text) = self { text } else { nil }
   }
 
-  /// This collects all strings in the JSON value, at any nesting depth.
+  /// All strings in the value, at any depth.
   fileprivate var texts: [String] {
     if let text { return [text] }
     let children: [JSONValue] = items ?? members.map(\.value)

@@ -4,13 +4,13 @@ import FoundationEssentials
 
 /// The app, pod, group and job definitions stored in Marathon and Metronome.
 package struct Workloads: Hashable, Sendable {
-  /// All definitions together may have at most this many bytes. That allows for 10,000 apps of 6
-  /// kB, which is three times the size of Marathon's largest example app.
+  /// The maximum size of all definitions. It allows for 10,000 apps of 6 kB, which is three times
+  /// the size of Marathon's largest example app.
   static let byteLimit = 64_000_000
 
-  /// The definitions are sorted by kind, then by ID.
+  /// The definitions, sorted by kind and then by ID.
   package private(set) var definitions: [Workload] = []
-  /// This gives the reason for each kind of definition that could not be read.
+  /// The reason for each kind of definition that could not be read.
   package private(set) var failures: [Workload.Kind: String] = [:]
 
   /// Parses the bodies of GET `/v2/apps`, `/v2/pods`, `/v2/groups` and `/v1/jobs?embed=schedules`.
@@ -29,8 +29,7 @@ package struct Workloads: Hashable, Sendable {
     }
   }
 
-  /// Parses the response to ``ClusterQuery/workloads``. Throws a `step` error if the output is
-  /// truncated or no kind of definition could be read.
+  /// Parses the response to ``ClusterQuery/workloads``, and throws if no kind could be read.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon and Metronome"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -54,8 +53,7 @@ package struct Workloads: Hashable, Sendable {
     }
   }
 
-  /// Returns sorted lines that describe how restoring the backup would change these apps, pods and
-  /// jobs.
+  /// Returns sorted lines on how restoring the backup would change the apps, pods and jobs.
   package func differences(from backup: Workloads) -> [String] {
     var lines: [String] = []
     for kind in Workload.Kind.allCases where kind != .group {
@@ -86,8 +84,7 @@ package struct Workloads: Hashable, Sendable {
     return [UInt8](data)
   }
 
-  /// Parses the definitions of one kind from a response body. Returns nil unless every item has a
-  /// unique ID, so that no definition is silently dropped.
+  /// Parses a body, or returns nil unless all IDs are unique, so that nothing is silently dropped.
   private static func list(_ kind: Workload.Kind, in body: [UInt8]) -> [Workload]? {
     guard let root = ReportText.decodeLarge(JSONValue.self, from: body) else { return nil }
     let items: [JSONValue]? =

@@ -2,24 +2,22 @@ package import ForgeModel
 import ForgeSupport
 
 package struct BackupRequest: Hashable, Sendable {
-  /// This is the address of the master that is queried for the apps, jobs and agents to back up. It
-  /// is nil when backing up an agent.
+  /// The master to query for apps, jobs and agents, or nil for the backup of an agent.
   package var master: IPv4Address?
-  /// If true, the backup includes ZooKeeper's data, the IAM database and etcd.
+  /// Whether the backup includes ZooKeeper's data, the IAM database and etcd.
   package var includesData: Bool
-  /// The cluster's name is written to the backup's manifest.
+  /// The cluster's name, for the manifest.
   package var cluster: String
-  /// These other masters are queried if a service on this master does not respond.
+  /// The other masters, which are queried if a service on this one does not respond.
   package var peers: [IPv4Address] = []
-  /// If true, a database that cannot be dumped is omitted from the backup instead of failing it.
+  /// Whether a database that cannot be dumped is omitted instead of failing the backup.
   package var isPartial = false
-  /// If true, DC/OS's services are stopped during the backup, so Mesos's replicated logs are saved
-  /// but the IAM database cannot be dumped.
+  /// Whether DC/OS's services are stopped during the backup, so that Mesos's replicated logs are
+  /// saved but the IAM database cannot be dumped.
   package var isOffline = false
-  /// If true, the backup also includes the older snapshots that ZooKeeper can fall back on, with
-  /// their transaction logs.
+  /// Whether to include the older snapshots that ZooKeeper can fall back on, with their logs.
   package var includesOlderSnapshots = false
-  /// If true, the task only deletes the archive that an earlier request left on the node.
+  /// Whether the task only deletes the archive that an earlier request left on the node.
   package var onlyRemovesArchive = false
 
   package init(of cluster: String, master: IPv4Address? = nil, includesData: Bool = false) {
@@ -29,21 +27,18 @@ package struct BackupRequest: Hashable, Sendable {
   }
 }
 
-/// Describes the backup archive that a node created.
+/// The backup archive that a node created.
 package struct BackupReport: Hashable, Sendable {
-  /// The result that a node prints after trying to create a backup archive.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "backup"
 
-    /// This is the exit status of the backup on the node, or nil if it did not finish.
+    /// The exit status, or nil if the backup did not finish.
     package var status: Int?
     package var path: String
-    /// This is the archive's SHA-256, or empty if there is no archive.
+    /// The archive's SHA-256, or an empty string if there is no archive.
     package var sum: String
-    /// This is the backup archive's size in bytes.
+    /// The archive's size in bytes.
     @InRange<NodeNumbers.Size> package var size: Int64
-    /// This names the files that the backup lacks because a scheduler or database failed to provide
-    /// them.
     package var missing = ""
     package var hasOlderSnapshots = false
     package var log: String
@@ -57,20 +52,17 @@ package struct BackupReport: Hashable, Sendable {
     }
   }
 
-  /// The script exits with this status if a database could not be dumped.
+  /// The script's exit status if a database could not be dumped.
   private static let databaseDown = 69
 
   package var path: String
   package var sum: SHA256Sum
   package var size: ByteCount
-  /// This names the files that the backup lacks because a scheduler or database failed to provide
-  /// them, and is empty if the backup is complete.
+  /// The names of the files, if any, that a scheduler or database failed to provide.
   package var missing: String
-  /// This is true if ZooKeeper has more than one complete snapshot on the node.
+  /// Whether ZooKeeper has more than one complete snapshot on the node.
   package var hasOlderSnapshots: Bool
 
-  /// Parses a node's output from creating a backup archive. Throws a `step` error if the node
-  /// created no archive.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "creating the backup"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -89,7 +81,7 @@ package struct BackupReport: Hashable, Sendable {
     hasOlderSnapshots = record.hasOlderSnapshots
   }
 
-  /// Returns the output that the backup script on a node would print for this result.
+  /// Returns the output that a node would print for this result.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

@@ -5,31 +5,28 @@ import ForgeSupport
 package struct RestoreRequest: Hashable, Sendable {
   /// The phases of a restore, in the order in which they run.
   package enum Part: String, CaseIterable, Sendable {
-    /// When lost masters are recreated from a surviving master's data, this phase stops the
-    /// survivor's services, keeps them stopped across reboots, and records its last zxid.
+    /// The phase of a rebuild of lost masters that stops a survivor's services, keeps them stopped
+    /// across reboots, and records its last zxid.
     case fenceSource = "fence_source"
-    /// When lost masters are recreated from a surviving master's data, this phase keeps a new
-    /// master's databases from starting once they are installed.
+    /// The phase of a rebuild that keeps a new master's databases from starting once installed.
     case fenceTarget = "fence_target"
-    /// Verifies that the node has disk space for the backup archive and its unpacked content.
+    /// The check for disk space for the archive and its unpacked content.
     case space
-    /// Unpacks the archive next to the live data. In the unpacked ZooKeeper data, it closes all
-    /// sessions and sets the member lists of CockroachDB and etcd for the current masters.
+    /// The phase that unpacks the archive next to the live data. In the unpacked ZooKeeper data, it
+    /// closes all sessions and sets the members of CockroachDB and etcd to the current masters.
     case stage
-    /// Stops ZooKeeper, etcd and their clients, keeps them stopped across reboots, and swaps in the
-    /// unpacked backup data by renaming.
+    /// The phase that stops ZooKeeper, etcd and their clients, keeps them stopped across reboots,
+    /// and swaps in the unpacked data by renaming.
     case replace
-    /// Starts the services that the restore stopped in order to replace their data.
+    /// The start of the services that the restore stopped.
     case resume
-    /// Writes the backup's etcd v2 keys back into etcd, on the first master only.
+    /// The restore of the etcd v2 keys, on the first master only.
     case keys
-    /// Restores the IAM database, on the first master only.
+    /// The restore of the IAM database, on the first master only.
     case users
-    /// Restarts the services on every master and agent that have cached data from before the
-    /// restore.
+    /// The restart of the services, on every master and agent, that cache data from before.
     case clients
-    /// Removes the master's record that lost masters are being recreated from a survivor's data,
-    /// which marks that recovery as finished.
+    /// The removal of the master's ``RebuildState``, which marks a rebuild as finished.
     case finish
   }
 
@@ -39,17 +36,16 @@ package struct RestoreRequest: Hashable, Sendable {
   package var address: IPv4Address
   package var masters: [IPv4Address]
   package var stores = BackupStore.allCases
-  /// After the restore, ZooKeeper continues from at least this epoch, which must be the same on all
-  /// masters.
+  /// The lowest epoch from which ZooKeeper continues, which must be the same on all masters.
   package var epoch: Int64 = 0
-  /// If true, the IAM database is replaced even if its current content cannot be saved beforehand.
+  /// Whether to replace the IAM database even if its current content cannot be saved first.
   package var force = false
-  /// If true, lost masters are being recreated, so the archive comes from a surviving master rather
-  /// than a backup, and the IAM database is emptied.
+  /// Whether lost masters are being rebuilt, so that the archive comes from a survivor rather than
+  /// a backup, and the IAM database is emptied.
   package var rebuilds = false
-  /// If true, the overlay network's replicated log is restored too.
+  /// Whether the overlay network's replicated log is restored too.
   package var replacesOverlay = false
-  /// `size` is the size of the backup archive, and `unpacked` is the size of its content.
+  /// The size of the archive. `unpacked` is the size of its content.
   package var size = ByteCount(bytes: 0)
   package var unpacked = ByteCount(bytes: 0)
 
@@ -60,23 +56,19 @@ package struct RestoreRequest: Hashable, Sendable {
   }
 }
 
-/// The role that a master records for itself while lost masters are being recreated from the data
-/// of a surviving master.
+/// The role that a master records while lost masters are rebuilt from a survivor's data.
 package enum RebuildState: String, Codable, Sendable {
-  /// This master survived and supplies the data for recreating the other masters, so its services
-  /// are stopped.
+  /// The survivor that supplies the data, and whose services are stopped.
   case source
-  /// This master is being recreated, and has not received the surviving master's data yet.
+  /// A new master that has not received the data yet.
   case target
-  /// While lost masters are recreated, this means that all masters have unpacked the surviving
-  /// master's data, and that this master has started to swap it in.
+  /// A master that has started to swap in the data, after all masters have unpacked it.
   case committed
 }
 
 package struct RestoreReport: Codable, Hashable, Sendable {
-  /// This is where the node keeps the data that the restore replaced, or empty if it replaced none.
+  /// The path at which the node keeps the replaced data, or an empty string if it replaced none.
   package var kept: String
-  /// This is an additional message about the restore for the operator, and may be empty.
   package var note = ""
 
   package init(kept: String) { self.kept = kept }
@@ -89,7 +81,7 @@ package struct RestoreReport: Codable, Hashable, Sendable {
     note = note.shortened(to: 200)
   }
 
-  /// This is what the restore script would print on a node to produce this report.
+  /// The output with which a node gives this report.
   package var text: String { NodeReport.line("restore", self) + NodeReport.end }
 }
 

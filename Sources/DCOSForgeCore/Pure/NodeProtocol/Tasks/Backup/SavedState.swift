@@ -1,10 +1,8 @@
 /// The tasks and persistent volumes that Mesos listed when a backup was taken.
 package struct SavedState: Hashable, Sendable {
-  /// These are the task IDs, or nil if the backup does not record them.
+  /// The task IDs, or nil if the backup does not record them.
   package var tasks: Set<String>?
-  /// These are the persistent volumes that Mesos listed when the backup was taken. The value is nil
-  /// for backups that do not record them, such as those written by dcosforge commits 52b4c04 and
-  /// f3c29dd.
+  /// The volumes, or nil if the backup does not record them, as with commits 52b4c04 and f3c29dd.
   package var volumes: Set<PersistentVolume>?
 
   package var agentIDs: Set<String>

@@ -1,12 +1,11 @@
 package import ForgeModel
 
-/// Adapts keys to CentOS 7's cloud-init, which is version 19.4 on Python 2.7. A single non-ASCII
+/// Workarounds for CentOS 7's cloud-init, which is version 19.4 on Python 2.7. A single non-ASCII
 /// character makes that version install no key at all, and it skips lines that it cannot parse. See
 /// `setup_user_keys` and `VALID_KEY_TYPES` in cloudinit/ssh_util.py.
 extension AuthorizedKey {
-  /// This is the line for the seed image, with non-ASCII comment characters escaped, so that `ü`
-  /// becomes `<U+FC>`. It is nil if cloud-init cannot install the key, which must then be added
-  /// over SSH.
+  /// The line for the seed image, in which `ü` in a comment becomes `<U+FC>`. It is nil if
+  /// cloud-init cannot install the key, which must then be added over SSH.
   package var seedLine: String? {
     guard options != nil, !type.hasPrefix("sk-"),
       line.utf8.dropLast(comment.utf8.count).allSatisfy({ $0 < 0x80 })

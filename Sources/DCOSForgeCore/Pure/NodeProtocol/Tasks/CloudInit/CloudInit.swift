@@ -1,24 +1,22 @@
 package import ForgeModel
 import FoundationEssentials
 
-/// Generates the files of a NoCloud seed image, from which cloud-init configures a node at its
-/// first boot. All files are written as JSON, which is valid YAML, so nothing is quoted by hand.
-/// They use only modules and keys that exist in every cloud-init from 0.7.9 (CentOS 7) to 22.4
-/// (Debian 12). See
+/// The files of a NoCloud seed image, from which cloud-init configures a node at its first boot.
+/// They are written as JSON, which is valid YAML, so nothing is quoted by hand. They use only
+/// modules and keys that exist in every cloud-init from 0.7.9 (CentOS 7) to 22.4 (Debian 12). See
 /// `https://cloudinit.readthedocs.io/en/latest/reference/datasources/nocloud.html`.
 package struct CloudInit: Sendable {
   private let spec: ClusterSpec
   private let keys: ClusterKeys
-  /// This is the part of `/etc/hosts` that all nodes share.
+  /// The part of `/etc/hosts` that all nodes share.
   private let names: String
-  /// If true, the shared `/etc/hosts` lists the agents. Otherwise each agent adds only its own
-  /// name.
+  /// Whether the shared part lists the agents. Otherwise each agent adds only its own name.
   private let listsAgentsInHosts: Bool
-  /// These are the authorized keys, starting with the cluster's own key.
+  /// The authorized keys, starting with the cluster's own.
   private let logins: [String]
 
-  /// Clusters with more nodes than this leave the agents out of the shared `/etc/hosts`. The total
-  /// size of the seed images would grow quadratically, and DC/OS needs only addresses.
+  /// The number of nodes above which the shared `/etc/hosts` omits the agents. The total size of
+  /// the seed images would grow quadratically, and DC/OS needs only addresses.
   private static let nameLimit = 254
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys) {
@@ -36,8 +34,7 @@ package struct CloudInit: Sendable {
       + named.map { Self.hostsLine($0, domain: spec.domain) }.joined()
   }
 
-  /// Returns a node's seed files by name, which belong in the root of an image labeled `cidata`.
-  /// Throws an internal error if the node has no host key.
+  /// Returns a node's seed files by name, for the root of an image labeled `cidata`.
   package func files(for node: NodeSpec) throws(ForgeError) -> [String: String] {
     guard let host = keys.hosts[node.name] else {
       throw ForgeError(
@@ -67,14 +64,13 @@ package struct CloudInit: Sendable {
     }
   }
 
-  /// Returns a node's `/etc/hosts` line. The fully qualified name comes first, so that `hostname
-  /// -f` prints it.
+  /// Returns a line for `/etc/hosts`, with the full name first so that `hostname -f` prints it.
   private static func hostsLine(_ node: NodeSpec, domain: String) -> String {
     "\(node.address) \(node.name).\(domain) \(node.name)\n"
   }
 
   private struct MetaData: Encodable {
-    /// A new instance ID makes cloud-init run its once-per-instance modules again.
+    /// The instance ID. A new one makes cloud-init run its once-per-instance modules again.
     let instanceID: String
     let localHostname: String
 

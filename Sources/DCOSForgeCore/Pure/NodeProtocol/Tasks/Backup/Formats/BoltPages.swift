@@ -1,11 +1,11 @@
-/// Validates a bbolt database by following its page tree from the meta page to every leaf. A
+/// A validator that follows a bbolt database's page tree from the meta page to every leaf. A
 /// matching checksum is not enough, because etcd hashes a snapshot as it sends it, even if the
 /// database is damaged. The format follows `page.go` and `meta.validate` in `db.go` of
 /// etcd-io/bbolt.
 struct BoltPages {
-  /// This is the page size of x86-64, the only architecture that DC/OS supports.
+  /// The page size of x86-64, the only architecture that DC/OS supports.
   private static let pageSize = 4096
-  /// This limit bounds memory use, and is four times the number of pages in a 16 GiB database.
+  /// A bound on memory use: four times the number of pages in a 16 GiB database.
   private static let referenceLimit = 1 << 24
   private static let branch: UInt64 = 1
   private static let leaf: UInt64 = 2
@@ -14,7 +14,7 @@ struct BoltPages {
   private var count: UInt64 = 0
   private var references = 0
   private var meta: (root: UInt64, pages: UInt64, transaction: UInt64)?
-  /// This maps every branch and leaf page, including free ones, to the pages that it references.
+  /// The pages that each branch and leaf page references, including free ones.
   private var children: [UInt64: [UInt64]] = [:]
 
   mutating func read(_ piece: ArraySlice<UInt8>) {
@@ -35,8 +35,7 @@ struct BoltPages {
     meta = (bytes.field(at: 16), bytes.field(at: 40), bytes.field(at: 48))
   }
 
-  /// Records the pages that a branch or leaf page references, ignoring references in overflow
-  /// pages.
+  /// Records the references of a branch or leaf page, except those in overflow pages.
   private mutating func readNode(_ page: ArraySlice<UInt8>) {
     let kind = page.field(at: 8, count: 2)
     guard page.field(at: 0) == count, kind == Self.branch || kind == Self.leaf else { return }
@@ -57,7 +56,7 @@ struct BoltPages {
     children[count] = references > Self.referenceLimit ? [] : found
   }
 
-  /// This explains why the database would fail to load, and is nil if it is valid.
+  /// The reason, if any, why the database would fail to load.
   var fault: String? {
     guard let meta else { return "no valid meta page" }
     guard meta.pages <= count else { return "only \(count) of \(meta.pages) pages" }

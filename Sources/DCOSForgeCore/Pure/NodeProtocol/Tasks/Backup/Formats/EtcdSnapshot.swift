@@ -1,9 +1,9 @@
 import ForgeSupport
 
-/// Validates the output of `etcdctl snapshot save`, which is a bbolt database followed by its
-/// SHA-256. The format follows `clientv3/snapshot/v3_snapshot.go` of etcd-io/etcd 3.4.
+/// A validator of the output of `etcdctl snapshot save`: a bbolt database and its SHA-256. The
+/// format follows `clientv3/snapshot/v3_snapshot.go` of etcd-io/etcd 3.4.
 package final class EtcdSnapshot {
-  /// This is bbolt's magic number, which is at offset 16 of the first meta page.
+  /// bbolt's magic number, at offset 16 of the first meta page.
   private static let magic: [UInt8] = [0xED, 0xDA, 0x0C, 0xED]
 
   private var head: [UInt8] = []

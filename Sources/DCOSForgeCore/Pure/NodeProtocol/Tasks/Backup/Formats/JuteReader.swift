@@ -1,5 +1,5 @@
-/// Reads ZooKeeper's Jute-encoded records. After a read past the end or an invalid length, every
-/// further read returns an empty value. The format follows `zookeeper.jute` and
+/// A reader of ZooKeeper's Jute-encoded records. After a read past the end or an invalid length,
+/// every further read returns an empty value. The format follows `zookeeper.jute` and
 /// `SerializeUtils.deserializeTxn` of apache/zookeeper.
 struct JuteReader {
   private(set) var rest: ArraySlice<UInt8>

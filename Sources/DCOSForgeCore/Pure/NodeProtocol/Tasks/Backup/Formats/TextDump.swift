@@ -1,6 +1,6 @@
-/// Checks that a SQL or JSON dump, which has no checksum of its own, is not truncated.
+/// A check that a SQL or JSON dump, which has no checksum of its own, is not truncated.
 package struct TextDump {
-  /// This value checks that the output of `cockroach dump` is not truncated.
+  /// The check for the output of `cockroach dump`.
   package static var sql: Self { Self(opening: "CREATE ", closing: UInt8(ascii: ";")) }
   package static var json: Self { Self(opening: "{", closing: UInt8(ascii: "}")) }
 
@@ -8,7 +8,7 @@ package struct TextDump {
   private let closing: UInt8
   private var head: [UInt8] = []
   private var last: UInt8 = 0
-  /// This counts the JSON objects that are currently open.
+  /// The number of open JSON objects.
   private var depth = 0
   private var isQuoted = false
   private var isEscaped = false

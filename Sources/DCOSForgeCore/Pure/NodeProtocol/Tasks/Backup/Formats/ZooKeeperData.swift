@@ -1,7 +1,7 @@
-/// Reads ZooKeeper's data files in chunks, and validates them as a starting server would. The rules
-/// follow `FileTxnSnapLog.restore` and `QuorumPeer.loadDataBase` of apache/zookeeper.
+/// A validator that reads ZooKeeper's data files as a starting server would. The rules follow
+/// `FileTxnSnapLog.restore` and `QuorumPeer.loadDataBase` of apache/zookeeper.
 package struct ZooKeeperData {
-  /// A backup stores ZooKeeper's files in these directories.
+  /// The directories of ZooKeeper's files in a backup.
   package static let directories = ["snapshot", "transactions"].map {
     "var/lib/dcos/exhibitor/zookeeper/\($0)/version-2"
   }
@@ -59,8 +59,8 @@ package struct ZooKeeperData {
         ?? fault)
   }
 
-  /// This is the zxid of the snapshot that ZooKeeper would load. It can be nil for valid data,
-  /// because ZooKeeper 3.4 may not have taken a snapshot yet.
+  /// The zxid of the snapshot that ZooKeeper would load. It can be nil for valid data, because
+  /// ZooKeeper 3.4 may not have taken a snapshot yet.
   private var start: UInt64? { snapshots.filter(\.value.isIntact).keys.max() }
 
   private var fault: String? {

@@ -21,8 +21,8 @@ private struct Adler32 {
   }
 }
 
-/// Validates a ZooKeeper snapshot, which ends with a checksum of all preceding bytes and the string
-/// `/`. The format follows `FileSnap.java` of apache/zookeeper.
+/// A validator of a ZooKeeper snapshot, which ends with a checksum of all preceding bytes and the
+/// string `/`. The format follows `FileSnap.java` of apache/zookeeper.
 struct ZooKeeperSnapshot {
   static let sealLength = 13
 
@@ -43,12 +43,11 @@ struct ZooKeeperSnapshot {
   }
 
   var hasMagic: Bool { head.elementsEqual("ZKSN".utf8) }
-  /// This is true if the snapshot ends with the `/` marker, without which ZooKeeper does not try to
-  /// load it.
+  /// Whether the snapshot ends with `/`, without which ZooKeeper does not try to load it.
   var isSealed: Bool { Self.isSeal(trailer.bytes) }
   var isIntact: Bool { hasValidChecksum && tree.isComplete }
-  /// This is true if the checksum matches but not even the root znode could be parsed, which
-  /// suggests the layout of an unknown ZooKeeper version.
+  /// Whether the checksum matches but not even the root znode could be parsed, which suggests an
+  /// unknown ZooKeeper version.
   var hasUnknownLayout: Bool { hasValidChecksum && !tree.hasRoot && !tree.isComplete }
 
   private var hasValidChecksum: Bool {
@@ -56,28 +55,26 @@ struct ZooKeeperSnapshot {
   }
 }
 
-/// Validates a ZooKeeper transaction log, which has a header and then records of checksum, length,
-/// transaction and the byte `B`. As in ZooKeeper, reading stops at the preallocated zeros or at a
-/// partial record. The format follows `FileTxnLog.java` of apache/zookeeper.
+/// A validator of a ZooKeeper transaction log, which has a header and then records of checksum,
+/// length, transaction and the byte `B`. As in ZooKeeper, reading stops at the preallocated zeros
+/// or at a partial record. The format follows `FileTxnLog.java` of apache/zookeeper.
 struct ZooKeeperLog {
-  /// This is the longest record, in bytes, that a ZooKeeper server accepts unless its
-  /// `jute.maxbuffer` was raised. A longer record counts as corrupt until its checksum has been
-  /// verified.
+  /// The longest record, in bytes, that a server accepts unless its `jute.maxbuffer` was raised. A
+  /// longer one counts as corrupt until its checksum has been verified.
   private static let defaultMaxRecordLength = 0xFFFFF + 1024
   private static let recordLimit = 64 << 20
-  /// This limits the number of gap-free zxid ranges in a log. Only a leader election starts a new
-  /// range.
+  /// The maximum number of ``runs``. Only a leader election starts a new one.
   private static let runLimit = 10_000
   private static let headerLength = 16
   private static let prefixLength = 12
   private static let zxidOffset = 12
 
   private(set) var head: [UInt8] = []
-  /// These ranges of consecutive zxids cover the log's transactions.
+  /// The ranges of consecutive zxids that cover the log's transactions.
   private(set) var runs: [ClosedRange<UInt64>] = []
   private(set) var hasChecksumMismatch = false
   private(set) var hasInvalidTransaction = false
-  /// This is true if nonzero bytes follow the last readable record.
+  /// Whether nonzero bytes follow the last readable record.
   private(set) var hasUnreadData = false
   private var pending: [UInt8] = []
   private var hasEnded = false

@@ -1,14 +1,13 @@
-/// Validates the body of a ZooKeeper snapshot, which has a header, sessions, ACLs, and then znodes
-/// up to the path `/`. A server can write a broken tree with a correct checksum (ZOOKEEPER-367).
-/// The format follows `SerializeUtils.deserializeSnapshot` and `DataTree.deserialize` of
-/// apache/zookeeper.
+/// A validator of a snapshot's body: a header, sessions, ACLs, and znodes up to the path `/`. A
+/// server can write a broken tree with a correct checksum (ZOOKEEPER-367). The format follows
+/// `SerializeUtils.deserializeSnapshot` and `DataTree.deserialize` of apache/zookeeper.
 struct ZooKeeperTree {
   private enum Position: Equatable {
     case header, sessions(left: Int), acls(left: Int), nodes, end, broken
   }
 
-  /// `recordLimit` (bytes per record) and `nodeLimit` (znodes) bound memory use. The parents of
-  /// znodes beyond `nodeLimit` are not checked.
+  /// The bounds on memory use, in bytes per record and in znodes. The parents of znodes beyond
+  /// `nodeLimit` are not checked.
   private static let recordLimit = 64 << 20
   private static let nodeLimit = 1 << 24
 
@@ -17,8 +16,8 @@ struct ZooKeeperTree {
   private var pathHashes: Set<Int> = []
   private(set) var hasRoot = false
 
-  /// This is true if the whole tree was read. ZooKeeper 3.6 and later write a first checksum and a
-  /// digest after the tree, which is allowed.
+  /// Whether the whole tree was read. ZooKeeper 3.6 and later follow it with a first checksum and a
+  /// digest.
   var isComplete: Bool {
     position == .end && (pending.isEmpty || ZooKeeperSnapshot.isSeal(pending))
   }
