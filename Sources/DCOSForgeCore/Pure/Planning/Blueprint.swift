@@ -1,21 +1,18 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// Derives the names, UUIDs, libvirt definitions and node task requests for a wanted cluster. The
-/// same wanted cluster always yields the same names and UUIDs, so a later run finds the objects
-/// that a killed run created.
+/// The names, UUIDs, libvirt definitions and node task requests of a wanted cluster. They are
+/// deterministic, so a later run finds the objects that a killed run created.
 package final class Blueprint: Sendable {
   package let wanted: WantedCluster
   package let request: Request
   package let replacement: Replacement
-  /// These are the parameters for running `dcos_generate_config.sh` on the bootstrap node.
+  /// The parameters for running `dcos_generate_config.sh`.
   package let generation: GenerateRequest
-  /// This provides the libvirt names and UUIDs that depend only on the cluster's name.
   package let identity: ClusterIdentity
-  /// These are the settings recorded in VM metadata that are the same for all VMs, such as the
-  /// image and the network.
+  /// The settings in VM metadata that all VMs share, such as the image and the network.
   let commonParts: [MachinePart: String]
-  /// These are the parsed entries of `ssh.authorized_keys`.
+  /// The parsed entries of `ssh.authorized_keys`.
   let listedKeys: [AuthorizedKey]
   let keyLabels: [String]
   let unseededKeys: [AuthorizedKey]
@@ -42,13 +39,12 @@ package final class Blueprint: Sendable {
 
   var spec: ClusterSpec { wanted.spec }
 
-  /// This directory on the bootstrap node contains the installer and `genconf/`.
+  /// The directory on the bootstrap node that contains the installer and `genconf/`.
   package static let bootstrapDirectory = "/root/dcos"
 
   // MARK: libvirt
 
-  /// This is the desired libvirt network, or nil if the cluster uses an existing bridge of the
-  /// host.
+  /// The libvirt network, or nil if the cluster uses an existing bridge of the host.
   package var network: NetworkDefinition? {
     guard spec.network.mode != .bridge else { return nil }
     var network = NetworkDefinition(
@@ -59,8 +55,7 @@ package final class Blueprint: Sendable {
     return network
   }
 
-  /// The base image's volume is named after its checksum, so a different image gets a different
-  /// volume.
+  /// The base image's volume, named after its checksum so that another image gets another volume.
   package var baseVolume: VolumeDefinition {
     VolumeDefinition(
       name: Self.baseName(wanted.image.sum),
@@ -72,8 +67,7 @@ package final class Blueprint: Sendable {
 
   static func baseName(_ sum: SHA256Sum) -> String { "\(basePrefix)\(sum).qcow2" }
 
-  /// Returns whether a volume in the cluster's pool is a base image, from either the current
-  /// cluster file or an earlier one.
+  /// Returns whether a volume is a base image of the current cluster file or an earlier one.
   package static func isBaseImage(_ volume: String) -> Bool { baseImageChecksum(volume) != nil }
 
   static func baseImageChecksum(_ volume: String) -> SHA256Sum? {
@@ -82,23 +76,20 @@ package final class Blueprint: Sendable {
     return sum.map(baseName) == volume ? sum : nil
   }
 
-  /// Returns the definition of a node's system disk, which is a copy-on-write overlay of the base
-  /// image.
+  /// Returns a node's system disk, which is a copy-on-write overlay of the base image.
   package func diskVolume(_ node: NodeSpec) -> VolumeDefinition {
     VolumeDefinition(
       name: volumes(node).disk, capacity: node.size.disk, format: .qcow2,
       backing: baseVolume.name)
   }
 
-  /// Returns the volume names for the node's current generation, which is the number that each wipe
-  /// of the node increments.
+  /// Returns the volume names for the node's current generation.
   package func volumes(
     _ node: NodeSpec, format: MachineVolumes.Format = .digest
   ) -> MachineVolumes {
     identity.volumes(of: node.name, generation: generation(node), format: format)
   }
 
-  /// Returns the desired libvirt domain for a node on the given hypervisor.
   package func domain(
     _ node: NodeSpec, on hypervisor: HypervisorSpec, usesKVM: Bool
   ) -> DomainDefinition {
@@ -122,7 +113,7 @@ package final class Blueprint: Sendable {
     return domain
   }
 
-  /// Returns the metadata that a newly created VM for this node gets.
+  /// Returns the metadata of a newly created VM.
   package func metadata(_ node: NodeSpec) -> VMMetadata {
     var metadata = VMMetadata(
       cluster: spec.name, node: node.name, role: node.role, address: node.address,
@@ -140,8 +131,7 @@ package final class Blueprint: Sendable {
 
   package func generation(_ node: NodeSpec) -> Int { wanted.keys.hosts[node.name]?.generation ?? 1 }
 
-  /// Returns the settings that are recorded in a VM's metadata, so that later changes to them are
-  /// detected.
+  /// Returns the settings that a VM's metadata records, so that later changes are detected.
   private func parts(_ node: NodeSpec) -> [MachinePart: String] {
     var parts = commonParts
     parts[.role] = node.role.rawValue
@@ -186,7 +176,7 @@ package final class Blueprint: Sendable {
 
   // MARK: the bootstrap node
 
-  /// The nginx image's archive is uploaded to this path on the bootstrap node.
+  /// The path on the bootstrap node to which the nginx image's archive is uploaded.
   package static let nginxArchivePath = bootstrapDirectory + "/nginx-image.tar"
 
   package func serving(_ node: NodeSpec) -> NginxSettings {
@@ -207,7 +197,7 @@ package final class Blueprint: Sendable {
     return preparation
   }
 
-  /// Returns the operator's scripts that a node runs in a phase, in execution order.
+  /// Returns the scripts that a node runs in a phase, in execution order.
   package func scripts(_ phase: ScriptSpec.Phase, on node: NodeSpec) -> [OperatorScript] {
     spec.site.scripts.filter { $0.runs(phase, on: node.role) }.map {
       OperatorScript(
@@ -216,8 +206,7 @@ package final class Blueprint: Sendable {
     }
   }
 
-  /// Returns the parameters for installing DC/OS on a node. `installer` is the checksum of the
-  /// served `dcos_install.sh`.
+  /// Returns the parameters for installing DC/OS, given the checksum of `dcos_install.sh`.
   package func installation(_ node: NodeSpec, installer: SHA256Sum) -> Installation {
     var installation = Installation(
       role: node.role, version: spec.dcos.version, bootstrapURL: wanted.bootstrapURL,
@@ -244,9 +233,8 @@ package final class Blueprint: Sendable {
     return TimeSettings(servers: servers, clientNetwork: serves ? timeClients : nil)
   }
 
-  /// The bootstrap node serves time to this network. The nodes of an imported cluster may be
-  /// outside the configured range, in which case this is the smallest network that contains them
-  /// all.
+  /// The network to which the bootstrap node serves time. If nodes of an imported cluster are
+  /// outside the configured range, it is the smallest network that contains them all.
   private var timeClients: IPv4Network? {
     let cidr = spec.network.cidr
     let addresses = spec.nodes.map(\.address)
@@ -266,36 +254,27 @@ package final class Blueprint: Sendable {
   }
 }
 
-/// The action that brings a node's VM from its observed state to its wanted state. The cases cover
-/// every combination of the two.
+/// The action that brings a node's VM from its observed state to its wanted state.
 package enum MachineTransition: Hashable, Sendable {
-  /// The VM is already running as wanted.
   case keep
-  /// The VM must be created. Either none exists, or the existing one was defined over an earlier
-  /// VM's disks with unverified settings, which the operator has since corrected in the cluster
-  /// file.
+  /// The creation of a VM. Either none exists, or the existing one was defined over an earlier VM's
+  /// disks with unverified settings, which have since been corrected in the cluster file.
   case create
-  /// The cluster's own VM must be created again, and the string gives the reason. Its system disk
-  /// may have nothing of value, because its first boot was interrupted or it only served to build a
-  /// prepared disk image. Otherwise, it is an agent that gets a new system disk and keeps its data
-  /// disks.
+  /// The recreation of the cluster's own VM, for the given reason. Either its system disk has
+  /// nothing of value, because its first boot was interrupted or it only built a prepared layer, or
+  /// it is an agent that gets a new system disk and keeps its data disks.
   case remake(DomainRecord, String)
-  /// The cluster's own VM is off, paused or disconnected, and must be started. If it is off, the
-  /// changes are applied when it starts.
+  /// The start of a VM that is off, paused or disconnected. The changes apply if it is off.
   case start(DomainRecord.State, [MachineChange])
-  /// The VM is running, and needs a restart to apply these changes.
+  /// The restart of a running VM to apply these changes.
   case restart([MachineChange])
-  /// The VM predates the node's latest wipe, and its metadata records that the operator agreed to
-  /// replace it.
+  /// The replacement of a VM that predates the latest wipe, with consent recorded in its metadata.
   case replace(DomainRecord)
-  /// The cluster's own VM was created with settings that differ from the cluster file, and a
-  /// restart cannot apply these changes.
+  /// Differences from the cluster file that a restart cannot apply.
   case changed([MachineChange])
-  /// A domain that does not belong to the cluster has the VM's name.
+  /// A domain that has the VM's name but does not belong to the cluster.
   case foreign(DomainRecord)
 
-  /// Chooses the transition by comparing the metadata that a node's domain should have with the
-  /// domain that was found.
   init(wanted: VMMetadata, found: ClusterIdentity.Place) {
     switch found {
     case .empty: self = .create
@@ -331,8 +310,6 @@ package enum MachineTransition: Hashable, Sendable {
     }
   }
 
-  /// This is true if the transition creates a VM, either for the first time or in place of an
-  /// existing one.
   package var createsVM: Bool {
     switch self {
     case .create, .remake, .replace: true
@@ -340,16 +317,14 @@ package enum MachineTransition: Hashable, Sendable {
     }
   }
 
-  /// This is true if the node's libvirt domain must stay defined while its VM is recreated.
-  /// Otherwise, a killed run could leave data disks without a domain, which are assumed to contain
-  /// data.
+  /// Whether the domain must stay defined while its VM is recreated. Otherwise, a killed run could
+  /// leave data disks without a domain, which are assumed to contain data.
   package var keepsDomainDefined: Bool {
     guard case .remake(let record, _) = self, let metadata = record.metadata else { return false }
     return metadata.isReimaging || !metadata.dataDisks.isEmpty
   }
 
-  /// These are the changes to the VM's settings that take effect when it is started or restarted.
-  /// The list is empty if the transition does neither.
+  /// The changes that take effect when the VM is started or restarted.
   package var appliedChanges: [MachineChange] {
     switch self {
     case .start(_, let changes), .restart(let changes): changes
@@ -357,14 +332,12 @@ package enum MachineTransition: Hashable, Sendable {
     }
   }
 
-  /// This is true if the base image must be available, because a VM whose system disk is backed by
-  /// it will be created or started.
+  /// Whether the base image must be available, because a VM will be created or started.
   var needsImage: Bool { if case .start = self { true } else { createsVM } }
 }
 
 extension DomainRecord {
-  /// This explains why the VM's system disk has nothing worth keeping. It is nil if the disk may be
-  /// worth keeping, or if the domain has no dcosforge metadata.
+  /// The reason why the system disk has nothing worth keeping, or nil if it may have.
   package var disposableDiskReason: String? {
     guard let metadata else { return nil }
     if metadata.isLayerBuilder { return "prepared layer build was not finished" }
@@ -376,10 +349,9 @@ extension DomainRecord {
 }
 
 extension Blueprint {
-  /// Returns whether dcosforge may already have verified the current masters' quorum, so that they
-  /// may form a ZooKeeper ensemble. The result comes from the hypervisor, so that an unreachable or
-  /// misreporting node cannot change it. A disk without a domain has lost its metadata, and
-  /// therefore counts as a possible member.
+  /// Returns whether the current masters may have formed a ZooKeeper ensemble. The result comes
+  /// from the hypervisor, so that an unreachable or misreporting node cannot change it. A disk
+  /// without a domain has lost its metadata, and therefore counts as a possible member.
   package func mayHaveFormedEnsemble(among domains: [DomainRecord], volumes: [String]?) -> Bool {
     spec.nodes(.master).contains { master in
       if master.existing != nil { return true }

@@ -4,12 +4,10 @@ package import ForgeModel
 package struct MachineVolumes: Hashable, Sendable {
   /// A naming scheme for volumes, as listed in `docs/formats.md`.
   package enum Format: CaseIterable, Sendable {
-    /// Volumes of new VMs are named `NODE-N-DIGEST.qcow2` (format 2), where N is the node's wipe
-    /// counter. A volume has no metadata, so the digest serves as the sign of ownership: no
-    /// unrelated file contains it by chance.
+    /// Format 2, `NODE-N-DIGEST.qcow2`, where N is the generation. A volume has no metadata, so the
+    /// digest serves as the sign of ownership: no unrelated file contains it by chance.
     case digest
-    /// Volumes are named `NODE-N.qcow2` (format 1), where N is the node's wipe counter. An
-    /// unrelated file such as `debian-12.qcow2` can also match this older scheme.
+    /// Format 1, `NODE-N.qcow2`, which an unrelated file such as `debian-12.qcow2` can also match.
     case plain
   }
 
@@ -29,24 +27,23 @@ package struct MachineVolumes: Hashable, Sendable {
 
   package var all: [String] { [disk, seed, console] }
 
-  /// This volume stores a copy of the VM's metadata, which outlives the domain.
+  /// The volume with a copy of the VM's metadata, which outlives the domain.
   package var metadataVolume: String { stem + ".xml" }
 
-  /// This volume stores an agent's Mesos checkpoint while its system disk is being replaced.
+  /// The volume with an agent's Mesos checkpoint while its system disk is being replaced.
   package var checkpoint: String { stem + ".checkpoint" }
 
   package func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
 
-  /// Returns the same volumes with a timestamped system disk name, which cannot collide with that
-  /// of a missing disk. `time` is in seconds since 1970.
+  /// Returns a copy whose system disk cannot collide with a missing one, because its name has
+  /// `time`, in seconds since 1970.
   package func withSystemDisk(createdAt time: Int64) -> MachineVolumes {
     var volumes = self
     volumes.disk = "\(stem).system-\(time).qcow2"
     return volumes
   }
 
-  /// Returns a copy of these volume names that uses the VM's newest system disk among `names`, or
-  /// nil if `names` has none of its system disks.
+  /// Returns a copy with the VM's newest system disk among `names`, or nil if there is none.
   package func withLatestSystemDisk(among names: some Sequence<String>) -> MachineVolumes? {
     let disks = names.compactMap { name in creationTime(ofSystemDisk: name).map { ($0, name) } }
     guard let latest = disks.max(by: <) else { return nil }
@@ -55,8 +52,7 @@ package struct MachineVolumes: Hashable, Sendable {
     return volumes
   }
 
-  /// Returns the timestamp in the name of a replacement system disk, or 0 for the VM's original
-  /// system disk. Returns nil for any other volume.
+  /// Returns the time in a system disk's name: 0 for the original, and nil for any other volume.
   func creationTime(ofSystemDisk name: String) -> Int64? {
     guard name.hasPrefix(stem), name.hasSuffix(".qcow2") else { return nil }
     let infix = name.dropFirst(stem.count).dropLast(".qcow2".count)
@@ -91,8 +87,6 @@ extension DomainDefinition {
 }
 
 extension ClusterIdentity {
-  /// Returns the volume names of the VM that a node has at the given generation (the counter that
-  /// each wipe increments).
   package func volumes(
     of node: NodeName, generation: Int, format: MachineVolumes.Format = .digest
   ) -> MachineVolumes {
@@ -136,8 +130,7 @@ extension ClusterIdentity {
     return own.filter { $0.hasSuffix(".qcow2") } + own.filter { !$0.hasSuffix(".qcow2") }
   }
 
-  /// Returns the cluster's volumes that have plain names without a digest (`NODE-N.qcow2`), with
-  /// each node's disks before its other volumes.
+  /// Returns the cluster's volumes without a digest in their names, each node's disks first.
   package func plainVolumes(among names: [String], domains: [DomainRecord]) -> [String] {
     let unknown = names.filter { !isManagedVolumeName($0) }
     guard !unknown.isEmpty else { return [] }
@@ -150,20 +143,19 @@ extension ClusterIdentity {
     return nodes.flatMap { volumes(of: $0, among: unknown, domains: candidates[$0, default: []]) }
   }
 
-  /// Returns whether a volume's name alone shows that dcosforge created it in the cluster's pool.
+  /// Returns whether a volume's name alone shows that dcosforge created it.
   package func isManagedVolumeName(_ volume: String) -> Bool {
     Blueprint.isBaseImage(volume) || PreparedLayer.owns(volume) || owner(of: volume) != nil
       || referencedPool(volume) != nil
   }
 
-  /// Returns whether a directory's files include any volume of the cluster's nodes.
   package func hasNodeVolumes(among names: [String], domains: [DomainRecord]) -> Bool {
     names.contains { owner(of: $0) != nil }
       || plainVolumes(among: names, domains: domains).contains(where: isNodeDisk)
   }
 
-  /// Returns the volumes that record the settings of removed VMs whose disks were kept. For each
-  /// VM, that is the metadata volume if there is one, and otherwise the seed image.
+  /// Returns the volumes that record the settings of kept disks: each VM's metadata volume, or else
+  /// its seed image.
   package func metadataVolumes(among names: [String]) -> [String] {
     let all = Set(names)
     return names.filter { name in
@@ -175,21 +167,18 @@ extension ClusterIdentity {
     }
   }
 
-  /// Returns whether one of the cluster's volumes is a node's disk, whose content cannot be
-  /// recreated.
+  /// Returns whether one of the cluster's volumes is a node's disk, which cannot be recreated.
   package func isNodeDisk(_ volume: String) -> Bool {
     volume.hasSuffix(".qcow2") && !Blueprint.isBaseImage(volume) && !PreparedLayer.owns(volume)
   }
 
-  /// Returns the name of an empty volume whose existence records that `pool` may contain disks of
-  /// the cluster's removed VMs.
+  /// Returns the name of an empty volume that records that `pool` may contain kept disks.
   package func reference(toPool pool: String) -> String {
     "pool-\(Blueprint.digest(["pool", spec.name, pool]).prefix(8))-\(pool).ref"
   }
 
-  /// This empty volume is created to test whether hypervisors share a storage pool. Its name
-  /// follows the pattern of the volumes that record additional pools, but names the cluster's own
-  /// pool. A leftover is therefore recognized as the cluster's and has no effect.
+  /// An empty volume that tests whether hypervisors share a storage pool. It is named like a
+  /// reference to the cluster's own pool, so a leftover is recognized and has no effect.
   package var probeVolume: String { reference(toPool: poolName) }
 
   private func referencedPool(_ volume: String) -> String? {
@@ -198,12 +187,10 @@ extension ClusterIdentity {
     return reference(toPool: pool) == volume ? pool : nil
   }
 
-  /// Returns the node that a volume named `NODE-N-DIGEST` was created for, even if that node has
-  /// left the cluster file.
+  /// Returns the node of a volume named `NODE-N-DIGEST`, even if it has left the cluster file.
   package func owner(of volume: String) -> NodeName? { origin(of: volume, isPlain: false)?.node }
 
-  /// Parses a volume's name into its node and generation (the node's wipe counter). Pass true for
-  /// `isPlain` to parse names like `NODE-N.qcow2` instead of `NODE-N-DIGEST.qcow2`.
+  /// Parses a volume's name: `NODE-N.qcow2` if `isPlain`, and otherwise `NODE-N-DIGEST.qcow2`.
   package func origin(of volume: String, isPlain: Bool) -> (node: NodeName, generation: Int)? {
     var parts = volume.prefix { $0 != "." }.split(separator: "-", omittingEmptySubsequences: false)
     if ["seed", "console"].contains(parts.last) { parts.removeLast() }
@@ -215,9 +202,7 @@ extension ClusterIdentity {
     return volumes.contains(volume) || volumes.isDataDisk(volume) ? (node, generation) : nil
   }
 
-  /// Returns the storage pools, other than the cluster's own, that may contain its data disks. A
-  /// pool counts if it is named by the cluster file, by a VM's metadata, or by one of the empty
-  /// volumes in `volumes` that exist only to record such a pool.
+  /// Returns the storage pools, other than the cluster's own, that may contain its data disks.
   package func dataPools(among domains: [DomainRecord], volumes: [String]) -> Set<String> {
     let disks =
       spec.nodes.flatMap(\.size.dataDisks) + owned(among: domains).flatMap(\.metadata.dataDisks)

@@ -1,13 +1,12 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Derives the names and UUIDs of a cluster's libvirt objects. They depend only on the cluster's
-/// name and the VMs' metadata, so a later run finds the objects no matter what else changed in the
-/// cluster file.
+/// The names and UUIDs of a cluster's libvirt objects. They depend only on the cluster's name and
+/// the VMs' metadata, so a later run finds the objects whatever else changed in the cluster file.
 package final class ClusterIdentity: Sendable {
   package let spec: ClusterSpec
   package let networkUUID: String
-  /// The cluster's storage pool has this UUID on every hypervisor.
+  /// The pool's UUID on every hypervisor.
   package let poolUUID: String
 
   package init(_ spec: ClusterSpec) {
@@ -16,12 +15,11 @@ package final class ClusterIdentity: Sendable {
     poolUUID = Self.uuid("pool", spec.name)
   }
 
-  /// The cluster's storage pool has this name on every hypervisor.
+  /// The pool's name on every hypervisor.
   package var poolName: String { "dcosforge-\(spec.name)" }
 
-  /// Returns the definition of the cluster's storage pool on a hypervisor that has the given pools
-  /// and domains. An active pool keeps its directory. Otherwise the path in the cluster file is
-  /// preferred, then that of the inactive pool, then that of the VMs' disks.
+  /// Returns the cluster's pool on a hypervisor. An active pool keeps its directory. Otherwise the
+  /// path in the cluster file is preferred, then the inactive pool's, then that of the VMs' disks.
   package func pool(
     on hypervisor: HypervisorSpec, pools: [PoolRecord] = [], domains: [DomainRecord] = []
   ) -> PoolDefinition {
@@ -39,8 +37,7 @@ package final class ClusterIdentity: Sendable {
       path: activePath ?? named ?? existing ?? PoolDefinition.root + spec.name)
   }
 
-  /// Returns the directories that the cluster's pool may have used before its definition was lost,
-  /// with the most likely first.
+  /// Returns the directories that a pool whose definition is lost may have used, likeliest first.
   package func poolDirectories(
     on hypervisor: HypervisorSpec, pools: [PoolRecord], domains: [DomainRecord]
   ) -> [String] {
@@ -62,21 +59,19 @@ package final class ClusterIdentity: Sendable {
     }
   }
 
-  /// Returns the normalized directory of the cluster's pool on a hypervisor.
   package func poolPath(on hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> String {
     pool(on: hypervisor, pools: found.pools, domains: found.domains).path.normalizedPath
   }
 
   package func domainName(_ node: NodeName) -> String { "\(spec.name)-\(node)" }
 
-  /// Returns the UUID of a node's domain. It changes with `generation`, the node's wipe counter,
-  /// because systemd 219 and later derive the guest's machine ID from it (`machine-id-setup`).
+  /// Returns the UUID of a node's domain. It changes with the generation, because systemd 219 and
+  /// later derive the guest's machine ID from it (`machine-id-setup`).
   package func domainUUID(_ node: NodeName, generation: Int) -> String {
     Self.uuid("domain", spec.name, node.description, String(generation))
   }
 
-  /// Returns the domains that belong to the cluster, meaning that they have its metadata and the
-  /// UUID derived from that metadata.
+  /// Returns the domains that have the cluster's metadata and the UUID derived from it.
   package func owned(among domains: [DomainRecord]) -> [(
     record: DomainRecord, metadata: VMMetadata
   )] {
@@ -104,9 +99,7 @@ package final class ClusterIdentity: Sendable {
     owned(among: domains.filter { $0.metadata.map { spec.node($0.node) == nil } ?? false })
   }
 
-  /// Groups the domains by the node that they could belong to, so that a lookup for every node need
-  /// not scan them all. A domain is a candidate if its metadata names the node, or if it has the
-  /// name of the node's domain.
+  /// Groups the domains by the node that their metadata or name points to, for fast lookups.
   package func candidates(among domains: [DomainRecord]) -> [NodeName: [DomainRecord]] {
     let nodes = Dictionary(spec.nodes.map { (domainName($0.name), $0.name) }) { first, _ in first }
     var candidates: [NodeName: [DomainRecord]] = [:]
@@ -142,16 +135,13 @@ package final class ClusterIdentity: Sendable {
 
   /// The result of looking up a node's domain.
   package enum Place: Hashable, Sendable {
-    /// The node has no domain, and no other domain has its name.
     case empty
-    /// The domain belongs to the node: it has the cluster's metadata, and the UUID derived from
-    /// that metadata.
+    /// A domain with the cluster's metadata and the UUID derived from it.
     case ours(DomainRecord, VMMetadata)
-    /// The node's domain name is taken by a domain that does not belong to the node.
+    /// A domain that has taken the node's domain name but does not belong to it.
     case foreign(DomainRecord)
   }
 
-  /// Looks up a node's domain, and detects another domain that has taken its name.
   package func place(of node: NodeSpec, among domains: [DomainRecord]) -> Place {
     let own = domain(of: node.name, among: domains)
     let named = domains.first { $0.name == domainName(node.name) && $0.uuid != own?.record.uuid }

@@ -6,13 +6,11 @@ import ForgeNodeProtocol
 /// run that is stopped earlier leaves no trace of it.
 package enum Commit: Hashable, Sendable {
   case wipe(WipeCommit)
-  /// A snapshot restore has started, so no VM may start until it has been reverted or the restore
-  /// is abandoned.
+  /// A started snapshot restore. No VM may start until it is reverted or the restore is abandoned.
   case restore(snapshot: String)
   case abandonRestore(snapshot: String)
 
-  /// Returns a VM's metadata with the decision recorded in it, or nil if the decision does not
-  /// concern that VM.
+  /// Returns the metadata with the decision recorded, or nil if that does not concern the VM.
   package func applied(to metadata: VMMetadata) -> VMMetadata? {
     var metadata = metadata
     switch self {

@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner brings the nodes in line with the cluster file, for `up`, `wipe` and `repair`.
+/// The planner that brings the nodes in line with the cluster file, for `up`, `wipe` and `repair`.
 struct ConvergencePlanner {
   private let inventory: ClusterInventory
   private let observed: ObservedCluster
@@ -187,7 +187,7 @@ struct ConvergencePlanner {
     } else {
       steps = recovery.installingSurvivorsFirst(steps)
     }
-    // 7. Check the cluster's health, and run a test task on each new agent.
+    // 7. Check the cluster's health, and run a trial task on each new agent.
     var health = step.health(requiring: stepsSoFar(), excluding: observed.uninspected)
     if !observed.uninspected.isEmpty { health.reason += " on the selected nodes" }
     let trial = TrialPlanner(
@@ -198,8 +198,7 @@ struct ConvergencePlanner {
     return steps + erasure.steps(nodeStates, requiring: stepsSoFar())
   }
 
-  /// Returns a refusal for each node that a wipe does not name, but would have to replace or leave
-  /// without its data.
+  /// Returns a refusal for each node that a wipe does not name, but would replace or erase.
   private func unnamedNodeRefusals(_ steps: [PlannedStep]) -> [ForgeError] {
     guard request.command == .wipe else { return [] }
     let named = Set(request.wiping + request.reimaging)
@@ -243,7 +242,7 @@ struct ConvergencePlanner {
       + others.joined().map { Refusal($0) }
   }
 
-  /// Contains a refusal if an interrupted `restore` keeps ZooKeeper stopped on a master that stays.
+  /// A refusal if an interrupted `restore` keeps ZooKeeper stopped on a master that stays.
   private var restoreRefusals: [ForgeError] {
     let fenced = nodeStates.masters.filter {
       $0.facts?.isFenced == true && $0.facts?.rebuild == nil && !$0.transition.createsVM
@@ -307,8 +306,7 @@ struct ConvergencePlanner {
 
 private struct Refusal {
   let error: ForgeError
-  /// This names the node whose VM must be replaced to remove the reason for refusing the plan, and
-  /// is nil if no new VM would help.
+  /// The node for which a new VM would resolve the refusal.
   let brokenVM: NodeName?
 
   init(_ error: ForgeError, brokenVM: NodeName? = nil) {
@@ -320,9 +318,7 @@ private struct Refusal {
 }
 
 extension [PlannedStep] {
-  /// These are the steps except those that build a backing image with the prerequisites
-  /// preinstalled. Such an image only saves time, so the failure to build one must not block other
-  /// steps.
+  /// The steps except those that build a layer, which only saves time and must not block others.
   fileprivate var withoutLayers: [PlannedStep] {
     filter { $0.id.kind != .layerBuilder && $0.id.kind != .preparedLayer }
   }

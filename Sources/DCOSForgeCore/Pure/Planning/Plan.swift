@@ -2,26 +2,23 @@ package import ForgeModel
 
 package struct PlannedStep: Hashable, Sendable {
   package var id: StepID
-  /// The reason tells the operator why the step is needed: how the observed state differs from the
-  /// wanted state.
+  /// The difference between the observed and the wanted state that makes the step necessary.
   package var reason: String
-  /// These steps must succeed before this step starts.
+  /// The steps that must succeed first.
   package var requires: [StepID]
-  /// These steps must finish before this step starts, but they may fail.
+  /// The steps that must finish first, but may fail.
   package var after: [StepID]
-  /// This timeout covers all attempts of the step together.
+  /// The timeout for all attempts together.
   package var limit: Duration
-  /// This is true if the step counts against the cluster file's `parallel.preparations` concurrency
-  /// limit.
+  /// Whether the step counts against `parallel.preparations`.
   package var usesPreparationSlot: Bool
-  /// This is true if the step may start even when the `parallel.preparations` limit is reached,
-  /// because the whole run waits for it. Only the default limit may be exceeded, never one that is
-  /// set in the cluster file.
+  /// Whether the step may exceed `parallel.preparations`, because the whole run waits for it. Only
+  /// the default limit may be exceeded, never one that is set in the cluster file.
   package var mayExceedPreparationLimit = false
   package var arguments: StepArguments?
   package var losses: [Loss] = []
   package var erasedDisks: [VolumeID] { losses.compactMap(\.erasedDisk) }
-  /// This is false for a step that only checks or waits.
+  /// Whether the step does more than check or wait.
   package var changes: Bool { id.kind.row.changes }
 
   package init(
@@ -37,56 +34,49 @@ package struct PlannedStep: Hashable, Sendable {
   }
 }
 
-/// A plan describes what a run will do. The `plan` command prints it, and `up` executes it.
+/// A description of what a run will do. The `plan` command prints it, and `up` executes it.
 package struct Plan: Hashable, Sendable {
-  /// The steps are sorted by scheduling priority, and each comes after the steps that it waits for.
+  /// The steps by scheduling priority, each after the steps that it waits for.
   package var steps: [PlannedStep]
-  /// If the plan has any refusal, none of its steps is run.
+  /// The refusals, any one of which keeps all steps from running.
   package var refusals: [ForgeError]
-  /// Warnings are shown to the operator, but do not stop the run.
   package var warnings: [String]
-  /// These nodes can be repaired only by replacing their VMs. The list is empty unless replacing
-  /// them would remove every reason for which the plan is refused.
+  /// The nodes that only new VMs can repair, or none unless that would resolve every refusal.
   package var nodesNeedingNewVM: [NodeName]
-  /// This maps each running node that did not respond to the text of its connection failure. The
-  /// steps that are planned for such a node may turn out to be unnecessary.
+  /// The connection failure of each running node that did not respond. The steps that are planned
+  /// for such a node may turn out to be unnecessary.
   package var unseen: [NodeName: String]
-  /// These nodes were not queried, so the plan has no steps for them.
+  /// The nodes that were not queried, and so have no steps.
   package var uninspected: Set<NodeName> = []
-  /// This maps each unreachable hypervisor to its error. The plan's steps do not use these
-  /// hypervisors.
+  /// The error of each unreachable hypervisor. No step uses these hypervisors.
   package var unreachable: [String: ForgeError] = [:]
-  /// This gives the hypervisor of each existing or new VM. It is nil if the plan concerns no VM.
+  /// The hypervisor of each VM, or nil if the plan concerns no VM.
   package var placement: Placement?
-  /// This is true if the VMs are emulated, which is many times slower than KVM.
+  /// Whether the VMs are emulated, which is many times slower than KVM.
   package var isEmulated = false
-  /// These limit how many steps run concurrently, given the cluster's hypervisors. They are nil if
-  /// the plan installs nothing.
+  /// The concurrency limits for the cluster's hypervisors, or nil if the plan installs nothing.
   package var parallel: ParallelSpec?
-  /// This is true if the hypervisors have no VM and no disk of the cluster yet.
+  /// Whether the hypervisors have no VM and no disk of the cluster yet.
   package var createsCluster = false
-  /// This is true if the plan runs only with `--yes` or the operator's confirmation, even when no
-  /// prompt can be shown.
+  /// Whether the plan needs `--yes` or a confirmation, even when no prompt can be shown.
   package var needsConfirmation = false
-  /// This is true if the plan replaces a lost majority of the masters, in which case there is no
-  /// quorum left to protect.
+  /// Whether the plan replaces a lost majority of the masters, so that no quorum is left to
+  /// protect.
   package var rebuildsMasters = false
-  /// These disks are attached to no VM, and the plan neither uses nor erases them.
+  /// The kept disks that the plan neither uses nor erases.
   package var keptDisks: [KeptDisk] = []
   package var commit: Commit?
   /// The system disk that each new VM replaces.
   package var replacedDisks: [NodeName: String] = [:]
-  /// Once the steps have succeeded, `wipe --undo` sets each node's wipe counter (its generation)
-  /// back to the value given here.
+  /// The generation to which `wipe --undo` sets each node back once the steps have succeeded.
   package var restoredGenerations: [NodeName: Int] = [:]
   /// The agents that an undo returns to their disks, but that cannot rejoin.
   package var goneAgents: [NodeName] = []
-  /// This error says that the plan skips some of the selected nodes, and is nil if it skips none.
-  /// The run ends with this error even if all its steps succeed.
+  /// An error that names the selected nodes that the plan skips. The run ends with it even if all
+  /// its steps succeed.
   package var skipped: ForgeError?
 
-  /// This lists what the plan's steps destroy or interrupt, without duplicates and with the most
-  /// severe loss first.
+  /// The steps' losses without duplicates, the most severe first.
   package var losses: [Loss] {
     var seen: Set<Loss.Key> = []
     let all = steps.flatMap(\.losses).filter { seen.insert($0.key).inserted }
@@ -106,16 +96,15 @@ package struct Plan: Hashable, Sendable {
 
   package init(refusing refusal: ForgeError) { self.init(steps: [], refusals: [refusal]) }
 
-  /// Returns true if the step is known to change something, which is never the case on a node that
-  /// did not respond.
+  /// Returns whether the step is known to change something, which needs its node to have responded.
   package func changes(_ step: PlannedStep) -> Bool {
     step.changes && step.id.node.flatMap { unseen[$0] } == nil
   }
 
-  /// This is true if running the plan is known to change something.
+  /// Whether running the plan is known to change something.
   package var hasChanges: Bool { !restoredGenerations.isEmpty || steps.contains(where: changes) }
 
-  /// Returns the plan without the steps that belong to a later phase of the run than `stage`.
+  /// Returns the plan without the steps of later stages.
   package func until(_ stage: Stage) -> Plan {
     var plan = self
     plan.steps.removeAll { $0.id.kind.stage > stage }
@@ -142,9 +131,8 @@ package struct Plan: Hashable, Sendable {
     return plan
   }
 
-  /// Creates a plan from unordered steps, and sorts the steps with the longest remaining path
-  /// first. Dependencies on steps that are not in the list are dropped. A dependency cycle produces
-  /// a plan with a refusal and no steps.
+  /// Creates a plan from unordered steps. Dependencies on steps that are not in the list are
+  /// dropped, and a cycle yields a refusal and no steps.
   init(
     ordering steps: [PlannedStep], refusals: [ForgeError] = [], warnings: [String] = [],
     nodesNeedingNewVM: [NodeName] = [], unseen: [NodeName: String] = [:]
@@ -159,9 +147,8 @@ package struct Plan: Hashable, Sendable {
     }
   }
 
-  /// Sorts the steps by the longest path from each step to the end of the plan, measured in step
-  /// timeouts. The longest path comes first, and ties stay in topological order. Throws if the
-  /// steps have a dependency cycle.
+  /// Sorts the steps by their longest path to the end of the plan, measured in step timeouts. The
+  /// longest comes first, and ties stay in topological order.
   private static func ordered(_ steps: [PlannedStep]) throws(ForgeError) -> [PlannedStep] {
     let known = Set(steps.map(\.id))
     var steps = steps
@@ -192,8 +179,7 @@ package struct Plan: Hashable, Sendable {
     }.map { steps[$0.element] }
   }
 
-  /// Returns an error that names one dependency cycle. Each of the `stuck` steps must wait for at
-  /// least one other of them.
+  /// Returns an error that names one cycle. Each `stuck` step must wait for another of them.
   private static func cycle(_ stuck: [PlannedStep]) -> ForgeError {
     let waits = Dictionary(stuck.map { ($0.id, $0.waits) }) { first, _ in first }
     var path: [StepID] = []
@@ -210,18 +196,16 @@ package struct Plan: Hashable, Sendable {
 }
 
 extension PlannedStep {
-  /// These are all the steps that must finish before this step starts.
   package var waits: [StepID] { requires + after }
 }
 
-/// This is the dependency graph of a list of steps. It identifies each step by its index in that
-/// list.
+/// The dependency graph of a list of steps, which identifies each step by its index.
 package struct StepGraph: Sendable {
-  /// `followers[i]` lists the steps that wait for step `i` to finish.
+  /// For each step, the steps that wait for it to finish.
   package private(set) var followers: [[Int]]
-  /// `dependents[i]` lists the steps that run only if step `i` succeeds.
+  /// For each step, the steps that run only if it succeeds.
   package private(set) var dependents: [[Int]]
-  /// `counts[i]` is the number of steps that step `i` waits for.
+  /// For each step, the number of steps that it waits for.
   package let counts: [Int]
 
   package init(_ steps: [PlannedStep]) {

@@ -1,16 +1,15 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// The planner turns a request into a plan, as a pure function of the wanted and the observed
-/// cluster. It delegates to a specialized planner for each job, and runs every safety check on the
-/// result.
+/// A pure function from a request and the wanted and observed cluster to a plan. It delegates to a
+/// specialized planner for each job, and runs every safety check on the result.
 package struct Planner: Sendable {
   private let file: ClusterSpec
   private let beforeCommit: ObservedCluster
   private let wipe: WipeCommit?
   private let observed: ObservedCluster
   private let inventory: ClusterInventory
-  /// These are the states of only those nodes that the command selects.
+  /// The states of only those nodes that the command selects.
   private let nodeStates: [NodeState]
   private let recovery: RebuildPlanner
   private let settings: SettingsPlanner
@@ -60,8 +59,7 @@ package struct Planner: Sendable {
   package var ownership: ClusterOwnership { inventory.ownership }
   package var hasObjects: Bool { inventory.hasObjects }
 
-  /// This is the checksum of the installer that the bootstrap node serves, or nil if that is
-  /// unknown or none is served.
+  /// The checksum of the installer that the bootstrap node is known to serve.
   package var servedInstaller: SHA256Sum? {
     if case .facts(let facts)? = file.bootstrap.flatMap({ observed.nodes[$0.name] }) {
       facts.served
@@ -123,14 +121,12 @@ package struct Planner: Sendable {
     ).problems(addresses: addresses)
   }
 
-  /// Returns the checks that `doctor` lists for a hypervisor, or none if the hypervisor was not
-  /// observed.
+  /// Returns the checks that `doctor` lists for a hypervisor, or none if it was not observed.
   package func hostChecks(on name: String) -> [HostCheck] {
     HostChecks(inventory: inventory).checks(nodeStates, on: name)
   }
 
-  /// These errors are the reasons for which planning would refuse the VMs' names, addresses, or the
-  /// settings that they were created with. The `doctor` command lists them.
+  /// The refusals of the VMs' names, addresses and original settings, which `doctor` lists.
   package var vmRefusals: [ForgeError] {
     let machines = MachineRefusals(inventory: inventory)
     return nodeStates.compactMap {

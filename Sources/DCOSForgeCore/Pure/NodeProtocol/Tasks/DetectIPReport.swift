@@ -2,8 +2,7 @@ import ForgeDCOS
 package import ForgeModel
 
 extension NodeScript {
-  /// Runs the ip-detect script up to three times, stopping once a run finishes within DC/OS's
-  /// timeout. Each run may take 10 s.
+  /// Runs ip-detect up to three times, for at most 10 s each, until a run meets DC/OS's timeout.
   static func detectIP(_ script: String) -> NodeScript {
     NodeScript(
       [
@@ -21,20 +20,18 @@ extension NodeScript {
 /// strict dotted quad, always the same, and nothing on standard error. See
 /// `parse_ipv4strict_address` in dcos-net and `cmd/checks/ip` in dcos-checks.
 package struct DetectIPReport: Hashable, Sendable {
-  /// Describes one run of the ip-detect script with an empty environment.
+  /// One run of the script with an empty environment.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "run"
 
-    /// The ip-detect script's exit status is 124 if it timed out, and 137 if it then had to be
-    /// killed.
+    /// The exit status: 124 if the script timed out, and 137 if it then had to be killed.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     @InRange<NodeNumbers.Milliseconds> package var milliseconds: Int
-    /// This is the first 4096 bytes of the ip-detect script's standard output, in hexadecimal.
+    /// The first 4096 bytes of standard output, in hexadecimal.
     package var stdout: String
-    /// This is the first 4096 bytes of the ip-detect script's standard error.
+    /// The first 4096 bytes of standard error.
     package var stderr: String
 
-    /// This is true if the ip-detect script timed out.
     package var isTimedOut: Bool { status == 124 || status == 137 }
 
     package init(status: Int, milliseconds: Int, stdout: [UInt8], stderr: String = "") {
@@ -51,18 +48,16 @@ package struct DetectIPReport: Hashable, Sendable {
     }
   }
 
-  /// DC/OS's own health check gives the ip-detect script this much time.
+  /// The time that DC/OS's own health check gives the script.
   package static let limitMilliseconds = 1000
 
-  /// These are the runs of the ip-detect script, in chronological order.
+  /// The runs, oldest first.
   package var runs: [Record]
 
   package init(runs: [Record]) {
     self.runs = runs
   }
 
-  /// Parses the output of ``NodeTask/detectIP(script:)``. Throws a `step` error if the script could
-  /// not be run at all.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     runs = try NodeReport(result, of: "running ip-detect", on: node.description)
       .records(Record.kind)
@@ -71,13 +66,12 @@ package struct DetectIPReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the output that a node would print after these runs of the ip-detect script.
+  /// Returns the output that a node would print after these runs.
   package static func text(_ runs: [Record]) -> String {
     runs.map { NodeReport.line(Record.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// Returns the problems with the ip-detect script's behavior, or an empty list if DC/OS would get
-  /// the planned address.
+  /// Returns the problems that would keep DC/OS from getting the planned address.
   package func findings(planned: IPv4Address, isMaster: Bool = false) -> [String] {
     guard let last = runs.last else { return ["the script was not run"] }
     var findings: [String] = []
@@ -100,9 +94,8 @@ package struct DetectIPReport: Hashable, Sendable {
     return findings
   }
 
-  /// Returns an error if DC/OS could not use the ip-detect script on this node, and nil otherwise.
-  /// A timeout is retryable because the node may be busy, while any other problem requires fixing
-  /// the script.
+  /// Returns an error if DC/OS could not use the script on this node. Only a timeout is retryable,
+  /// because the node may be busy.
   package func failure(
     of script: String, on node: NodeSpec, genconf: String
   ) -> ForgeError? {
@@ -123,9 +116,8 @@ package struct DetectIPReport: Hashable, Sendable {
       disposition: isTimedOut ? .retry : .afterFix, code: .detectIPWrong)
   }
 
-  /// This is a warning if the ip-detect script is too slow for DC/OS's own check, and nil
-  /// otherwise. Slowness is not an error, because DC/OS's check only reports it, and an emulated or
-  /// busy node is slow at everything.
+  /// A warning if the script is too slow for DC/OS's own check. Slowness is not an error, because
+  /// that check only reports it, and an emulated or busy node is slow at everything.
   package var slownessWarning: String? {
     guard let fastest = runs.map(\.milliseconds).min(), fastest > Self.limitMilliseconds else {
       return nil
@@ -160,7 +152,6 @@ package struct DetectIPReport: Hashable, Sendable {
     return ["the output is not a valid IPv4 address: \(shown(output))"]
   }
 
-  /// Formats bytes as a quoted, escaped string, shortened to a readable length.
   private static func shown(_ bytes: [UInt8]) -> String {
     let text = String(decoding: bytes.prefix(200), as: UTF8.self).debugDescription
     return bytes.count > 200 ? text + "…" : text

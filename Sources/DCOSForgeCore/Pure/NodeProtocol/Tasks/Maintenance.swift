@@ -6,13 +6,12 @@ import ForgeSupport
 package struct DiskSetup: Hashable, Sendable {
   package var disks: [DataDisk]
   package var role: NodeRole
-  /// The disks with these serial numbers may already contain data, and must not be formatted.
+  /// The serial numbers of kept disks, which may contain data and must not be formatted.
   package var kept: [String] = []
-  /// If true, an agent is updated to offer the disks to Mesos. This is false before DC/OS is
-  /// installed, when the agent may already have its resources file.
+  /// Whether to make an agent offer the disks to Mesos. It is false before DC/OS is installed, when
+  /// the agent may already have its resources file.
   package var updatesAgent = true
-  /// If true, a blank disk whose serial number is not in ``kept`` may be formatted in place of a
-  /// lost disk that was set up earlier.
+  /// Whether a blank disk that is not in ``kept`` may be formatted in place of a lost one.
   package var replacesLost = false
 
   package init(_ disks: [DataDisk], role: NodeRole) {
@@ -23,14 +22,14 @@ package struct DiskSetup: Hashable, Sendable {
 
 /// An operation that ``NodeTask/repairZooKeeper(_:)`` performs on a master.
 package enum ZooKeeperRepair: Hashable, Sendable {
-  /// Lists the corrupt epoch files without changing anything. It lists none if the master has
-  /// snapshots and all of them are damaged too.
+  /// A read-only listing of the corrupt epoch files. It is empty if the master has snapshots and
+  /// all of them are damaged too.
   case inspectEpochs
   case repairEpochs
-  /// Moves all of the master's ZooKeeper data aside, so that ZooKeeper starts without any.
+  /// A move of all ZooKeeper data out of the way, so that ZooKeeper starts without any.
   case reset
-  /// Prints, as ``SystemVolumes``, those of the given Mesos persistent volumes that ZooKeeper's
-  /// data does not mention. It changes nothing.
+  /// A read-only listing, as ``SystemVolumes``, of those persistent volumes that ZooKeeper's data
+  /// does not mention.
   case listUnknown(volumes: [String])
 }
 
@@ -46,7 +45,7 @@ package struct MaintenanceReport: Codable, Hashable, Sendable {
     detail = detail.shortened(to: 600)
   }
 
-  /// This is the text that a node prints to report this result.
+  /// The output that a node prints for this result.
   package var text: String { NodeReport.line("done", self) + NodeReport.end }
 }
 

@@ -4,12 +4,10 @@ package import ForgeModel
 package struct OperatorScript: Hashable, Sendable {
   package let name: String
   package let content: String
-  /// This is a digest of the script's phase and content, which a node records so that the same
-  /// content runs only once in each phase.
+  /// A digest of the phase and content. A node records it so as to run them only once.
   package let digest: String
   let environment: [String]
-  /// The proxy, certificates and repositories in these settings are configured on the node before
-  /// the operator's script runs.
+  /// The proxy, certificates and repositories to configure before the script runs.
   let preparation: Preparation
   let isImported: Bool
 
@@ -50,16 +48,16 @@ package struct ScriptReport: Hashable, Codable, Sendable {
   private static let kind = "script"
 
   package enum State: String, Codable, Sendable {
-    /// The operator's script had already succeeded on this node, and was not run again.
+    /// The state of a script that had already succeeded on the node, and was not run again.
     case current
     case succeeded
     case failed
   }
 
   package var state: State
-  /// This is the exit status of the operator's script, or nil if it did not finish.
+  /// The exit status, or nil if the script did not finish.
   private var status: InRange<NodeNumbers.ExitStatus>?
-  /// This is the end of the output of the operator's script.
+  /// The end of the script's output.
   package var output: String
 
   package init(_ state: State, status: Int? = nil, output: String = "") {
@@ -68,15 +66,12 @@ package struct ScriptReport: Hashable, Codable, Sendable {
     self.output = output
   }
 
-  /// Parses a node's output from running one of the operator's scripts. Throws a `step` error if
-  /// the output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "running a script"
     self = try NodeReport(result, of: action, on: node.description)
       .record(Self.kind, of: action, on: node.description)
   }
 
-  /// Returns an error with the end of the script's output if the script failed, and nil otherwise.
   package func failure(of script: OperatorScript, on node: NodeName) -> ForgeError? {
     guard state == .failed else { return nil }
     let ending = status.map { "exited with status \($0.wrappedValue)" } ?? "was killed"
@@ -90,6 +85,6 @@ package struct ScriptReport: Hashable, Codable, Sendable {
       ])
   }
 
-  /// This is the output that a node would print to report this result of an operator's script.
+  /// The output that a node would print for this result.
   package var text: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }

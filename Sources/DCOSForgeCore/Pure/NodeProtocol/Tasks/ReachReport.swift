@@ -13,14 +13,13 @@ extension NodeScript {
 
 /// The result of ``NodeTask/reachPeers(_:)``, in which a node pings other nodes of its cluster.
 package struct ReachReport: Sendable {
-  /// The result of pinging one peer.
   package struct Record: Codable, Hashable, Sendable {
     package var address: String
-    /// This is true if the other node replied to pings with small packets.
+    /// Whether the peer replied to small packets.
     package var small: Bool
-    /// This is true if the other node replied to pings with large packets.
+    /// Whether the peer replied to large packets.
     package var large: Bool
-    /// This is the MAC address that replied, or empty if the peer is behind a router.
+    /// The MAC address that replied, or empty if the peer is behind a router.
     package var hardware: String
 
     package init(address: String, small: Bool, large: Bool, hardware: String) {
@@ -31,26 +30,23 @@ package struct ReachReport: Sendable {
     }
   }
 
-  /// DC/OS's overlay network sends IP packets of up to this size, which is its MTU of 1420 bytes
-  /// (`dcos_overlay_mtu` in gen/calc.py) plus 50 bytes for VXLAN.
+  /// The largest IP packet of DC/OS's overlay network: its MTU of 1420 bytes (`dcos_overlay_mtu` in
+  /// gen/calc.py) plus 50 bytes for VXLAN.
   package static let largePacket = 1470
-  /// This is the ping payload that yields ``largePacket``, after 20 bytes of IP header and 8 bytes
-  /// of ICMP header.
+  /// The payload that yields ``largePacket`` with 20 bytes of IP and 8 bytes of ICMP header.
   static let largePingPayload = largePacket - 28
 
   private static let kind = "peer"
 
   package let peers: [Record]
 
-  /// Parses the result of a node's pings to its peers. Throws a `step` error if the node's script
-  /// failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "pinging the other nodes", on: node.description)
     peers = report.records(Self.kind)
   }
 
-  /// Returns an error if the network between the node and any of the given peers would not work for
-  /// DC/OS, and nil otherwise. Peers in `mayBeOff` are checked only if they respond.
+  /// Returns an error if the network to a peer would not work for DC/OS. Peers in `mayBeOff` are
+  /// checked only if they respond.
   package func failure(
     on node: NodeName, to wanted: [NodeSpec], mayBeOff: [NodeSpec] = []
   ) -> ForgeError? {

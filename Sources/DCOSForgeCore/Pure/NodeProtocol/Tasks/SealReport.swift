@@ -6,16 +6,14 @@ extension NodeScript {
   }
 }
 
-/// Checks the output of the script that turns a VM's disk into a template by removing its
-/// machine-specific identity. The script prints only the `end` record before the VM powers off.
+/// The result of sealing a VM's disk, which removes its machine-specific identity. The script
+/// prints only the `end` record before the VM powers off.
 package enum SealReport {
-  /// Checks that the script removed the machine-specific identity from the node's disk. Throws a
-  /// `step` error if its output is truncated or it failed, as it does on a node that has DC/OS.
+  /// Throws unless the script succeeded. It fails on a node that has DC/OS.
   package static func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     _ = try NodeReport(result, of: "sealing the disk", on: node.description)
   }
 
-  /// This is the output of a script that has successfully removed the machine-specific identity
-  /// from a node's disk.
+  /// The script's output after a success.
   package static var text: String { NodeReport.end }
 }

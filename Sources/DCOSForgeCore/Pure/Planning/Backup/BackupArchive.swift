@@ -6,26 +6,24 @@ package struct BackupArchive: Hashable, Sendable {
   package var path: String
   package var file: LocalArtifact
   package var clusterID: String
-  /// This is the DC/OS version that the backup was taken from. It is empty in an archive written by
+  /// The DC/OS version that the backup was taken from. It is empty in an archive written by
   /// dcosforge commit 52b4c04, which contains only a link to `dcos-version.json`.
   package var release: String
-  /// This text lists the DC/OS packages that were active when the backup was taken, in the format
-  /// in which a node reports its own (``NodeDescription/Record/packages``).
+  /// The packages that were active, in the format of ``NodeDescription/Record/packages``.
   package var packages = ""
   package var unpackedSize = ByteCount(bytes: 0)
-  /// The creation time is in ISO 8601 format, and is nil if the archive has no manifest.
+  /// The creation time in ISO 8601, or nil if the archive has no manifest.
   package var created: String?
-  /// This is true if the archive contains the IAM database.
+  /// Whether the archive contains the IAM database.
   package var hasUsers = false
   package var hasEtcd = false
-  /// This is true if the archive contains the overlay network's replicated log, which dcosforge
-  /// 0.2.0 and earlier did not save.
+  /// Whether the archive has the overlay's replicated log, which dcosforge saves only after 0.2.0.
   package var hasOverlay = false
-  /// These parts of the backup could not be verified, because their files are in an unknown format.
+  /// The parts that could not be verified, because their files have an unknown format.
   package var unverified: [BackupStore] = []
-  /// This text from the backup's manifest names the files that could not be saved.
+  /// The manifest's text about the files that could not be saved.
   package var missing = ""
-  /// These are the saved API responses of the schedulers and Mesos, keyed by file name.
+  /// The saved API responses of the schedulers and Mesos, by file name.
   package var listings: [String: [UInt8]] = [:]
 
   package init(path: String, file: LocalArtifact, clusterID: String, release: String) {

@@ -2,16 +2,15 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// A backup, together with the operator's choice of what to restore from it.
+/// A backup, together with the choice of what to restore from it.
 package struct Restoration: Hashable, Sendable {
   package var backup: BackupArchive
   package var stores: [BackupStore]
-  /// If true, the restore accepts a backup with a different cluster ID, and replaces DC/OS's IAM
-  /// database even if that database cannot be saved first.
+  /// Whether to accept another cluster ID, and to replace an IAM database that cannot be saved.
   package var force = false
-  /// If true, the restore may destroy persistent volumes that the backup does not know.
+  /// Whether the restore may destroy persistent volumes that the backup does not know.
   package var destroysVolumes = false
-  /// ZooKeeper continues from at least this epoch.
+  /// The lowest epoch from which ZooKeeper continues.
   package var epoch: Int64 = 0
   private var rebuilds = false
 
@@ -36,7 +35,7 @@ package struct Restoration: Hashable, Sendable {
   /// which exceeds the number of elections in any real ensemble.
   package static func epoch(atMilliseconds now: Int64) -> Int64 { now / 60_000 }
 
-  /// These databases are replaced while their servers are stopped.
+  /// The databases that are replaced while their servers are stopped.
   var offlineStores: [BackupStore] { stores.filter { $0 == .zooKeeper || $0 == .etcd } }
 
   package func request(
@@ -57,10 +56,9 @@ package struct Restoration: Hashable, Sendable {
 package struct AgentSurvey: Hashable, Sendable {
   package var volumes: Set<PersistentVolume> = []
   package var ids: Set<String> = []
-  /// This maps each agent that responded to the IDs of its running tasks.
+  /// The IDs of the running tasks of each agent that responded.
   package var tasks: [NodeName: Set<String>] = [:]
-  /// The volumes of these agents are unknown, because neither the agent nor the Mesos leader listed
-  /// them.
+  /// The agents whose volumes neither they nor the Mesos leader listed.
   package var unknown: Set<NodeName> = []
 
   package init() {}

@@ -2,15 +2,13 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Plans `restore`. The steps are the same regardless of what an interrupted earlier run left
-/// behind.
+/// The planner for `restore`. Its steps are the same whatever an interrupted run left behind.
 struct RestorePlanner {
   let spec: ClusterSpec
   let restoration: Restoration
   let step: StepFactory
 
-  /// These limit how many task IDs are shown per agent, and how many volumes are shown in a
-  /// refusal.
+  /// The most task IDs shown per agent, and the most volumes shown in a refusal.
   private static let listedTasks = 10
   private static let listedVolumes = 50
 
@@ -39,9 +37,9 @@ struct RestorePlanner {
       ordering: steps + [step.health(requiring: steps)], refusals: refusals, warnings: warnings)
   }
 
-  /// Decides whether to restore the overlay network's subnets, updates the steps accordingly, and
-  /// returns the warnings. New masters would assign the subnets again in order of arrival, while
-  /// existing agents keep their old ones (`overlay/master.cpp` of dcos-mesos-modules).
+  /// Decides whether to restore the overlay network's subnets, and returns the warnings. New
+  /// masters would assign the subnets again in order of arrival, while existing agents keep their
+  /// old ones (`overlay/master.cpp` of dcos-mesos-modules).
   private func planOverlay(
     _ steps: inout [PlannedStep], _ masters: [NodeName: NodeDescription], _ agents: AgentSurvey
   ) -> [String] {
@@ -120,8 +118,8 @@ struct RestorePlanner {
       }
   }
 
-  /// Returns what restoring the backup would destroy on agents: the tasks that the restored
-  /// schedulers will kill, and any newer tasks and volumes on agents that do not respond.
+  /// Returns the tasks that the restored schedulers will kill, and any newer tasks and volumes on
+  /// agents that do not respond.
   private func agentLosses(_ agents: AgentSurvey, _ saved: SavedState) -> [Loss] {
     spec.members.filter(\.role.isAgent).flatMap { agent -> [Loss] in
       let volumes = Loss(

@@ -1,22 +1,20 @@
-/// The number of attempts, and the delays between them, for a step that fails with a retryable
-/// error.
+/// The number of attempts, and the delays between them, for a step with a retryable error.
 package struct RetryPolicy: Hashable, Sendable {
   package let attempts: Int
-  /// This delay precedes the second attempt, and doubles for each further attempt.
+  /// The delay before the second attempt, which doubles for each further one.
   let firstDelay: Duration
   private static let longestDelay = Duration.seconds(60)
 
-  /// This policy is for steps that do their own waiting until their timeout.
+  /// The policy for steps that do their own waiting until their timeout.
   static let never = RetryPolicy(attempts: 1, firstDelay: .zero)
-  /// This policy is for hypervisor calls, which are cheap to repeat.
+  /// The policy for hypervisor calls, which are cheap to repeat.
   package static let hypervisor = RetryPolicy(attempts: 3, firstDelay: .seconds(2))
-  /// This policy is for building the prepared disk image that backs new VMs, which starts from
-  /// scratch on every attempt.
+  /// The policy for building a prepared layer, which starts from scratch on every attempt.
   static let layer = RetryPolicy(attempts: 2, firstDelay: .seconds(3))
-  /// This policy is for scripts that run on a node over SSH, which are repeated if the connection
-  /// breaks. That is safe because each script checks first and does only what is missing.
+  /// The policy for node scripts, which are repeated if the SSH connection breaks. That is safe
+  /// because each script checks first and does only what is missing.
   static let node = RetryPolicy(attempts: 5, firstDelay: .seconds(3))
-  /// This policy is for DC/OS's own setup, during which a node may be unresponsive for a long time.
+  /// The policy for DC/OS's own setup, during which a node may be unresponsive for a long time.
   static let install = RetryPolicy(attempts: 10, firstDelay: .seconds(3))
 
   private init(attempts: Int, firstDelay: Duration) {
@@ -24,9 +22,8 @@ package struct RetryPolicy: Hashable, Sendable {
     self.firstDelay = firstDelay
   }
 
-  /// Returns the delay after an attempt, where attempts are numbered from 1. The delay doubles each
-  /// time, and is scaled by a jitter factor between 0.5 and 1 so that nodes that failed together do
-  /// not retry together. The same seed, step and attempt always give the same delay.
+  /// Returns the delay after an attempt, numbered from 1. A deterministic jitter factor between 0.5
+  /// and 1 keeps nodes that failed together from retrying together.
   package func delay(after attempt: Int, of step: StepID, seed: UInt64) -> Duration {
     var delay = firstDelay
     for _ in 1..<max(attempt, 1) { delay = min(delay * 2, Self.longestDelay) }

@@ -2,81 +2,64 @@ package import ForgeModel
 
 /// The planner's decisions for one step, apart from its node or hypervisor.
 package enum StepArguments: Hashable, Sendable {
-  /// The step creates a VM. If the VM reuses the disks of an earlier VM, `returning` is the
-  /// metadata to give it, and otherwise it is nil.
+  /// A new VM. `returning` is its metadata if it reuses the disks of an earlier VM.
   case machine(returning: VMMetadata?)
-  /// The VM is reinstalled on a new system disk with this metadata, and keeps the data disks that
-  /// were already in use.
+  /// The metadata of a VM that gets a new system disk and keeps its data disks.
   case newSystemDisk(VMMetadata)
-  /// The `stage-backup` step also unpacks the overlay network's replicated log from the backup.
+  /// A `stage-backup` that also unpacks the overlay network's replicated log.
   case stageOverlay
-  /// The step that normally creates a VM instead makes dcosforge compute a new plan, once the
-  /// storage pool can be listed.
+  /// A new plan in place of the VM's creation, once the storage pool can be listed.
   case replan
-  /// The step builds the shared disk image from which new VMs are created. `isStaged` is true if
-  /// that image contains DC/OS's unpacked packages.
+  /// A prepared layer. `isStaged` is true if it contains DC/OS's unpacked packages.
   case layer(isStaged: Bool)
   case saveSurvivor(among: [NodeName])
-  /// The step removes a VM, and marks the listed agents gone before it erases their disks.
+  /// The removal of a VM, with the agents to mark gone before their disks are erased.
   case remove(markingGone: [FormerAgent])
   case markGone([FormerAgent])
-  /// The step erases the old disks of wiped nodes. It first checks again, for each master in
-  /// `guarding`, that the other masters keep their quorum without it.
+  /// The erasure of old disks, after another check that the quorum holds without each master in
+  /// `guarding`.
   case eraseDisks(guarding: [NodeName])
-  /// The step deletes disks. `keptAgents` are former agents of which only disks remain. They are
-  /// marked gone in Mesos because the step erases those disks.
+  /// A deletion of disks. `keptAgents` are the former agents on them, which are marked gone.
   case deleteDisks(keptAgents: [VMMetadata])
   case reimage(savesCheckpoint: Bool, isForced: Bool)
-  /// The step waits until an agent whose system disk was replaced is active again and has its
-  /// persistent volumes. `volumes` has the IDs of those volumes, as far as this run observed them.
+  /// The persistent volumes that a reimaged agent must have again, as far as the run saw them.
   case recoverAgent(volumes: Set<String>)
-  /// The step records that a VM has moved to another hypervisor. `copiesOn` names the hypervisors
-  /// that have leftover copies of the VM's disks.
+  /// The hypervisors that have leftover copies of a migrated VM's disks.
   case recordMigration(copiesOn: [String])
   case stop(StopMode)
-  /// The step starts a VM. If `appliesChanges` is false, the VM starts with its current definition,
-  /// regardless of the cluster file.
+  /// A start. Unless `appliesChanges`, the VM keeps its definition whatever the cluster file says.
   case start(appliesChanges: Bool)
   case restart(StopMode, appliesChanges: Bool)
-  /// The step acts on a VM's snapshot. `name` is the snapshot's name in libvirt, rather than the
-  /// operator's label.
+  /// An action on a snapshot. `name` is its name in libvirt, rather than the operator's label.
   case snapshot(SnapshotAction, name: String)
-  /// The step removes the cluster's VMs, volumes, pool and network from a hypervisor. If
-  /// `keepsImage` is true, the pool is kept with its base images and the prepared disk images built
-  /// on them.
+  /// A teardown. With `keepsImage`, the pool stays with its base images and prepared layers.
   case destroy(keepsImage: Bool)
-  /// The step waits until the node responds. `isAssumedInstalled` is true if only the VM's metadata
-  /// says that DC/OS is installed, which the step then verifies.
+  /// A wait for the node. With `isAssumedInstalled`, only the VM's metadata says that DC/OS is
+  /// installed, which the step then verifies.
   case reachable(isAssumedInstalled: Bool)
-  /// The step checks that the cluster is ready for an upgrade. `leaving` has the agents that were
-  /// removed from the cluster file, and `excused` has those that an earlier upgrade left
-  /// unfinished.
+  /// The agents that left the cluster file, and those that an earlier upgrade left unfinished.
   case upgradeGate(leaving: Set<IPv4Address>, excused: Set<IPv4Address>)
-  /// The step generates DC/OS's installation files, with an upgrade script for each version in
-  /// `upgradesFrom`. If the installer was reconstructed from a node's packages, the result must
-  /// match the DC/OS configuration of `referenceNodes`.
+  /// The nodes whose configuration a recovered installer must reproduce, and the versions that need
+  /// an upgrade script.
   case generate(referenceNodes: [NodeName], upgradesFrom: [DCOSVersion])
   case resync(awaitsQuorum: Bool)
   case upgradeMasters(from: [DCOSVersion])
   case health(excluded: Set<NodeName>)
-  /// A test task runs on each of `agents`. If the test is slow, a health check follows, which skips
-  /// the nodes in `excluded`.
+  /// The agents for the trial, and the nodes that the health check after a slow trial skips.
   case trial(agents: [NodeName], excluded: Set<NodeName>)
 }
 
 /// An agent whose disks the run erases.
 package struct FormerAgent: Hashable, Sendable {
   package var metadata: VMMetadata
-  /// The agent's disks are on this hypervisor.
+  /// The hypervisor that has the agent's disks.
   package let hypervisor: String
-  /// This is true if the agent's IP address identifies it, so that any agent that Mesos lists at
-  /// that address can be taken to be this one.
+  /// Whether any agent that Mesos lists at this agent's address can be taken to be this one.
   package let ownsAddress: Bool
 }
 
 extension FormerAgent {
-  /// Describes the agent in `vm`, whose disks the run erases. `id` is the Mesos agent ID that the
-  /// agent itself reported, which overrides the ID in the VM's metadata if it is valid.
+  /// Creates the agent of `vm`. A valid `id`, as the agent reported it, overrides the metadata's.
   init(_ vm: VM, id: String?) {
     self.init(metadata: vm.metadata, hypervisor: vm.record.hypervisor, ownsAddress: true)
     if let id, VMMetadata.isAgentID(id) { metadata.agentID = id }
@@ -86,15 +69,13 @@ extension FormerAgent {
 package enum SnapshotAction: Sendable { case create, revert, delete }
 
 package enum StopMode: Sendable {
-  /// The guest is asked to shut down, and stopping the VM fails if it does not.
+  /// A shutdown of the guest, which fails if the guest does not comply.
   case graceful
-  /// The VM is powered off if the guest does not shut down. A master is stopped without checking
-  /// that the other masters keep their quorum.
+  /// A shutdown, then a power-off if needed. The quorum is not checked before a master stops.
   case forced
-  /// The VM is powered off if the guest does not shut down, but a master is stopped only if the
-  /// other masters keep their quorum.
+  /// A shutdown, then a power-off if needed. A master stops only if the others keep their quorum.
   case guarded
-  /// The VM is powered off without a shutdown.
+  /// A power-off without a shutdown.
   case immediate
 }
 

@@ -1,11 +1,9 @@
 import ForgeModel
 
-/// The table of properties and dependencies for each kind of step, grouped by stage. Only the
-/// dependencies decide the order in which steps run. The planner decides which of these steps a run
-/// needs, and why. `docs/architecture.md` shows the table.
+/// The properties and dependencies of each kind of step, as shown in `docs/architecture.md`. Only
+/// the dependencies decide the order of steps. The planner decides which a run needs.
 package enum StepCatalog {
-  /// These are the kinds of loss that shutting down a VM causes. It also ends an agent's tasks, and
-  /// detaches devices that only the running VM has.
+  /// The losses of a shutdown, which also ends tasks and detaches devices of the running VM only.
   private static let powerOff: Set<Loss.Kind> = [.powerOff, .interrupt, .detach]
 
   /// What must happen to the agents of a wipe before it takes a master.
@@ -14,7 +12,7 @@ package enum StepCatalog {
     .some(.remove, of: .agents, "the agents' removal"), .some(.markGone, of: .agents, "mark-gone"),
   ]
 
-  /// The catalog has one row for each kind of step, in the order of the cases of ``StepKind``.
+  /// One row for each kind of step, in the order of ``StepKind``.
   package static let rows: [StepRow] = [
     // The timeout covers five attempts. In each, logging in, reading a host key and writing a user
     // key take at most 90 s.

@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// Creates the steps of one plan. It is a class because every planner stores it, and copying it as
+/// A factory for the steps of one plan. It is a class because every planner stores it, and copying
 /// a struct would cost code size and time.
 final class StepFactory: Sendable {
   let spec: ClusterSpec
@@ -20,15 +20,13 @@ final class StepFactory: Sendable {
     self.upgradingAgents = upgradingAgents
   }
 
-  /// Returns a copy of this step factory for a plan that also upgrades the given agents.
   func upgrading(_ agents: [NodeSpec]) -> StepFactory {
     StepFactory(
       spec: spec, request: request, placement: placement, assessor: assessor,
       upgradingAgents: agents)
   }
 
-  /// Creates a step of the given kind, with the dependencies that ``StepCatalog`` defines for that
-  /// kind. `requires` and `after` add further dependencies.
+  /// Creates a step with its dependencies from ``StepCatalog``, plus `requires` and `after`.
   func callAsFunction(
     _ kind: StepKind, _ node: NodeName? = nil, on hypervisor: String = "", reason: String,
     requires: [StepID] = [], after: [StepID] = []
@@ -56,8 +54,7 @@ final class StepFactory: Sendable {
     return self(.stepClock, node.name, reason: reason, after: server.map { [$0] } ?? [])
   }
 
-  /// Returns the default arguments for a kind of step, which depend only on the dcosforge command
-  /// being planned. Callers override them with node-specific values.
+  /// Returns a step's default arguments, which depend only on the command being planned.
   func arguments(of kind: StepKind) -> StepArguments? {
     let appliesChanges = [.up, .wipe, .repair].contains(request.command)
     return switch kind {
@@ -90,7 +87,6 @@ final class StepFactory: Sendable {
     }
   }
 
-  /// Returns the nodes in a group for which a step of the given kind can be planned.
   private func nodes(_ group: StepRow.Nodes, for kind: StepKind) -> [NodeSpec] {
     // Only agents that are being upgraded count. Otherwise every `install-agent` step would list
     // all other agents as dependencies.

@@ -1,23 +1,20 @@
 package import ForgeModel
 
 package enum StepOutcome: Hashable, Sendable {
-  /// The step succeeded and changed something.
   case changed(String)
-  /// The step succeeded, and either was read-only or found nothing to do.
+  /// A success of a step that is read-only or found nothing to do.
   case unchanged(String)
   case failed(ForgeError)
-  /// The step was never started, because of the outcome of another step.
+  /// A step that never started, because of another step's outcome.
   case skipped(because: StepID, String)
-  /// The operator interrupted the run before the step started or finished.
+  /// An interruption of the run before the step started or finished.
   case stopped
 }
 
 extension StepOutcome {
-  /// This separator precedes each warning in an outcome's text, which is how journals and events
-  /// store warnings.
+  /// The text before each warning in an outcome, which is how journals and events store warnings.
   private static let warningSeparator = "; warning: "
 
-  /// Returns the outcome of a step that changed nothing but produced warnings.
   package static func unchanged(_ text: String, warnings: [String]) -> StepOutcome {
     .unchanged(([text] + warnings).joined(separator: warningSeparator))
   }

@@ -2,38 +2,34 @@ import ForgeModel
 
 typealias VM = (record: DomainRecord, metadata: VMMetadata)
 
-/// An index, for planning, of the cluster's VMs, disks and snapshots on all hypervisors. It is a
-/// class because every planner stores it, and copying it as a struct would cost code size and time.
+/// An index of the cluster's VMs, disks and snapshots on all hypervisors. It is a class because
+/// every planner stores it, and copying a struct would cost code size and time.
 final class ClusterInventory: Sendable {
   let blueprint: Blueprint
   let hypervisors: [String: ObservedHypervisor]
-  /// These are all VMs that belong to the cluster.
   let owned: [VM]
-  /// These VMs belong to nodes that were removed from the cluster file.
+  /// The VMs of nodes that were removed from the cluster file.
   let departed: [VM]
-  /// The cluster's VMs are grouped by the address that they were created with.
+  /// The cluster's VMs by the address that they were created with.
   let machines: [IPv4Address: [VM]]
-  /// This maps each node to the domains that have its metadata or its domain name.
+  /// The domains that have each node's metadata or domain name.
   private let domains: [NodeName: [DomainRecord]]
   let placement: Placement
-  /// This maps each hypervisor to the volumes in the cluster's pool, and has no entry for a pool
-  /// that is not active.
+  /// The volumes in the cluster's pool by hypervisor, with no entry for an inactive pool.
   let volumes: [String: Set<String>]
-  /// This maps each hypervisor to the volumes that belong to prepared disk images, which back the
-  /// system disks of new VMs.
+  /// The volumes of prepared layers by hypervisor.
   let layers: [String: Set<String>]
-  /// On these hypervisors, the cluster's pool contains none of the VMs' disks.
+  /// The hypervisors on which the cluster's pool contains none of the VMs' disks.
   let hypervisorsWithEmptyPool: Set<String>
   let keptDisks: [KeptDisk]
-  /// The snapshots of the cluster's domains are keyed by domain UUID.
+  /// The snapshots by domain UUID.
   let snapshots: [String: [SnapshotRecord]]
   let keptDisksByNode: [NodeName: [KeptDisk]]
-  /// The disk usage is keyed by hypervisor name.
+  /// The disk usage by hypervisor.
   let diskUsage: [String: DiskUsage]
   let networkUsage: NetworkUsage
   let ownership: ClusterOwnership
-  /// This is true if some master or agent that keeps its VM in this run has DC/OS installed, in a
-  /// cluster whose quorum has been verified.
+  /// Whether a master or agent that keeps its VM has DC/OS, in a cluster with a verified quorum.
   let hasInstalledMember: Bool
 
   init(_ blueprint: Blueprint, _ observed: ObservedCluster) {
@@ -80,8 +76,6 @@ final class ClusterInventory: Sendable {
   var request: Request { blueprint.request }
   var replacement: Replacement { blueprint.replacement }
 
-  /// This is true if any hypervisor has a VM or pool of the cluster, or a disk left by one of its
-  /// removed VMs.
   var hasObjects: Bool {
     !owned.isEmpty || !keptDisks.isEmpty || spec.hypervisors.contains { pool(on: $0.name) != nil }
   }
@@ -116,8 +110,7 @@ final class ClusterInventory: Sendable {
     }
   }
 
-  /// Returns the disk's qcow2 overlays that are in the same pool as its volume, from the top of the
-  /// chain down.
+  /// Returns the disk's qcow2 overlays in its volume's pool, from the top of the chain down.
   func overlayVolumes(of disk: DivergedDisk) -> [VolumeID] {
     let volume = disk.volume
     guard let usage = diskUsage[volume.hypervisor],
@@ -176,8 +169,7 @@ final class ClusterInventory: Sendable {
     return !metadata.hasNeverJoined && !awaitsFirstQuorum
   }
 
-  /// Returns one disk from `erased` for each agent that has no VM or other disk left, and so can
-  /// never return after the erasure.
+  /// Returns one disk from `erased` for each agent that has no VM or other disk left to return to.
   func lastDisksOfAgents(among erased: [KeptDisk]) -> [KeptDisk] {
     let ids = Set(erased.map(\.id))
     let staying =
@@ -197,13 +189,11 @@ final class ClusterInventory: Sendable {
   }
 }
 
-/// A VM's disk that has gained qcow2 overlays, or was replaced by a copy, since dcosforge created
-/// its volume.
+/// A disk that has gained qcow2 overlays, or was replaced by a copy, since it was created.
 struct DivergedDisk {
   let volume: VolumeID
-  /// This describes the data disk, and is nil if the disk is the system disk.
+  /// The data disk, or nil for the system disk.
   let data: DataDisk?
-  /// These are the paths of the qcow2 overlays that were added on top of the disk's original
-  /// volume, or the path of the copy that replaced that volume.
+  /// The paths of the added overlays, or the path of the copy.
   let files: [String]
 }

@@ -1,15 +1,13 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Checks that the VMs with the cluster's name belong to this cluster file and state directory. A
-/// name alone is not enough, because any user of the hypervisor can write the same name into a
-/// cluster file.
+/// A check that the VMs with the cluster's name belong to this cluster file and state directory. A
+/// name is not enough, because any user of the hypervisor can write it into a cluster file.
 package struct ClusterOwnership: Sendable {
   private let spec: ClusterSpec
   private var keys: ClusterKeys
   package let vms: [(record: DomainRecord, metadata: VMMetadata)]
-  /// This is the VMs' metadata or, if no VM exists, the copies stored with the disks that removed
-  /// VMs left behind.
+  /// The VMs' metadata or, if no VM exists, the copies stored with the kept disks.
   private let vmMetadata: [VMMetadata]
   private var userKey: String
 
@@ -23,7 +21,6 @@ package struct ClusterOwnership: Sendable {
     userKey = Blueprint.userKeyPart(keys.userPublicLine)
   }
 
-  /// Returns a copy that checks the same VMs against different keys.
   package func with(_ keys: ClusterKeys) -> ClusterOwnership {
     var ownership = self
     ownership.keys = keys
@@ -42,7 +39,7 @@ package struct ClusterOwnership: Sendable {
 
   private var hasAnyKey: Bool { vmMetadata.contains { hasUserKey(of: $0) || hasHostKey(of: $0) } }
 
-  /// Every command refuses with this error if the VMs belong to another cluster.
+  /// The error with which every command refuses VMs that belong to another cluster.
   package var refusal: ForgeError? { refusal(comparingIDs: true) }
 
   /// Returns a refusal if the VMs belong to another cluster. `adopt` need not compare cluster IDs,
@@ -79,8 +76,7 @@ package struct ClusterOwnership: Sendable {
       code: .otherCluster)
   }
 
-  /// Returns whether the VMs belong to this cluster, which requires a node in common with the
-  /// cluster file, and matching keys or a matching cluster ID.
+  /// Returns whether the VMs share a node with the cluster file, and match its keys or ID.
   private func isOwn(_ vmMetadata: [VMMetadata], comparingIDs: Bool) -> Bool {
     let hasKey = vmMetadata.contains { hasUserKey(of: $0) || hasHostKey(of: $0) }
     let hasID = vmMetadata.contains { $0.clusterID == spec.id }
@@ -96,19 +92,18 @@ package struct ClusterOwnership: Sendable {
     spec.node(metadata.node)?.address == metadata.address
   }
 
-  /// This error is set if the state directory has none of the cluster's keys.
+  /// An error if the state directory has none of the cluster's keys.
   package var missingKeys: ForgeError? {
     vmMetadata.isEmpty || hasAnyKey ? nil : keys.missingUserKey(on: spec.name)
   }
 
-  /// This error is set if no node can be inspected, because the VMs belong to another cluster or
-  /// all keys are missing.
+  /// An error if no node can be inspected, because the VMs are foreign or all keys are missing.
   package var obstacle: ForgeError? {
     refusal ?? missingKeys.flatMap { inaccessibleNodes.isEmpty ? nil : $0 }
   }
 
-  /// This gives the error for each node whose VM cannot be logged in to with these keys. A
-  /// different user key alone is not an error, because `adopt` leaves the previous key authorized.
+  /// The error for each node that these keys cannot log in to. A different user key alone is not an
+  /// error, because `adopt` leaves the previous key authorized.
   package var inaccessibleNodes: [NodeName: ForgeError] {
     var errors: [NodeName: ForgeError] = [:]
     for (record, metadata) in vms where record.disposableDiskReason == nil {
@@ -121,7 +116,6 @@ package struct ClusterOwnership: Sendable {
     return errors
   }
 
-  /// Returns an error that says whether the user key or the host key is missing for a VM.
   func error(for metadata: VMMetadata) -> ForgeError {
     hasUserKey(of: metadata)
       ? keys.missingHostKey(of: metadata.node) : keys.missingUserKey(on: "\(metadata.node)")

@@ -20,10 +20,9 @@ package enum InputFile: CaseIterable, Sendable {
 /// if a planned step needs it.
 package struct MissingFile: Hashable, Sendable {
   package var error: ForgeError
-  /// The cluster file requires the missing file to have this checksum. If nil, whichever version
-  /// the cluster already has is accepted.
+  /// The checksum that the cluster file requires, or nil to accept the version the cluster has.
   package var sum: SHA256Sum?
-  /// This is true if the file has a download URL that has not been tried yet.
+  /// Whether the file has a download URL that has not been tried yet.
   package var isDownloadable = false
 
   package init(_ error: ForgeError, sum: SHA256Sum? = nil) {
@@ -33,8 +32,7 @@ package struct MissingFile: Hashable, Sendable {
 }
 
 extension WantedCluster {
-  /// This is true if the image file is missing and no checksum is required, so that each VM's
-  /// current image counts as the wanted one.
+  /// Whether each VM's image counts as wanted, because the file is missing and has no checksum.
   var acceptsAnyImage: Bool { missing[.image].map { $0.sum == nil } ?? false }
 
   package mutating func set(_ file: InputFile, to result: LocalArtifact) {
@@ -52,8 +50,7 @@ extension WantedCluster {
     missing[file] = reason
   }
 
-  /// Returns the first missing file that the plan needs, or nil if the plan can run without the
-  /// missing files.
+  /// Returns the first missing file that the plan needs.
   package func missingFile(for plan: Plan) -> (file: InputFile, reason: MissingFile)? {
     guard !missing.isEmpty, plan.refusals.isEmpty else { return nil }
     var kinds = Set(plan.steps.map(\.id.kind))
@@ -67,8 +64,7 @@ extension WantedCluster {
       .compactMap { file in missing[file].map { (file, $0) } }.first
   }
 
-  /// Returns a copy of the wanted cluster in which the checksums of missing local input files are
-  /// filled in from what the running cluster has recorded.
+  /// Returns a copy that takes the checksums of missing files from the cluster's records.
   func completed(from observed: ObservedCluster) -> WantedCluster {
     var wanted = self
     if let reason = missing[.image], let sum = reason.sum ?? imageInPool(observed) {
@@ -88,8 +84,7 @@ extension WantedCluster {
     return wanted
   }
 
-  /// Returns the checksum of the image that most VMs use or, if there is no VM, of the only base
-  /// image in the pools.
+  /// Returns the checksum of the image that most VMs use or, without VMs, of the only base image.
   private func imageInPool(_ observed: ObservedCluster) -> SHA256Sum? {
     let vms = ClusterIdentity(spec).owned(among: observed.domains).map(\.metadata)
     let used = (vms.isEmpty ? observed.keptDisks.compactMap(\.metadata) : vms)
@@ -101,8 +96,7 @@ extension WantedCluster {
 }
 
 extension [String: ObservedHypervisor] {
-  /// Returns the checksum of the one base image in the storage pools whose checksum starts with
-  /// `prefix`. Returns nil if none or several match.
+  /// Returns the base image checksum that starts with `prefix`, if exactly one does.
   func baseImage(prefix: String?) -> SHA256Sum? {
     let volumes = values.flatMap { $0.poolContents?.volumes ?? [] }
     let sums = Set(volumes.compactMap(Blueprint.baseImageChecksum)).filter {

@@ -1,35 +1,28 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// The planner's view of one node, which combines its specification, its observed state and the
-/// transition of its VM.
+/// The planner's view of one node: its specification, observed state and VM transition.
 struct NodeState {
   var node: NodeSpec
   var transition: MachineTransition
   var observation: ObservedCluster.Node
   var layerBuild: LayerBuild?
   let vm: VM?
-  /// This is true if the node could not be inspected, and its VM's metadata is trusted to show that
-  /// DC/OS is installed.
+  /// Whether the node was not inspected, and its metadata is trusted that DC/OS is installed.
   var isAssumedInstalled = false
-  /// If true, changes to the VM wait for the rolling restart of the nodes. Otherwise they are
-  /// applied before DC/OS's prerequisites are installed.
+  /// Whether changes to the VM wait for the rolling restart, rather than precede the prerequisites.
   var needsRollingRestart = false
-  /// This is true if the node gets a new domain over its existing system disk.
+  /// Whether the node gets a new domain over its existing system disk.
   var reusesSystemDisk: Bool { restoredMetadata != nil }
-  /// This is the ownership metadata for the node's new libvirt domain if that domain boots from the
-  /// node's existing system disk, and nil otherwise.
+  /// The metadata for a new domain that boots from the node's existing system disk.
   var restoredMetadata: VMMetadata?
   let storage: NodeStorage
-  /// This says how the plan handles any disks of the node that are missing from their storage
-  /// pools. It stays `intact`, even if disks are missing, when another action planned for the VM
-  /// takes precedence.
+  /// The handling of missing disks. It stays `intact` if another action takes precedence.
   private(set) var outcome = NodeStorage.Outcome.intact
   private var replacementError: ForgeError?
-  /// This is true if replacing the node's system disk while keeping its data disks is planned or
-  /// unfinished.
+  /// Whether a reimage, which replaces only the system disk, is planned or unfinished.
   var keepsDataDisks = false
-  /// This is true if the node responds although no hypervisor runs its VM.
+  /// Whether the node responds although no hypervisor runs its VM.
   let respondsWithoutVM: Bool
   let agent: AgentStateReport?
   let systemVolumes: Result<SystemVolumes, ForgeError>?
@@ -105,7 +98,7 @@ struct NodeState {
     }
   }
 
-  /// This is true if the node's VM predates the node's latest wipe, and is about to be removed.
+  /// Whether the VM predates the node's latest wipe, and is about to be removed.
   var isReplaced: Bool { if case .replace = transition { true } else { false } }
 
   /// Returns the name of the system disk that the node's new VM replaces, or nil if it gets none or
@@ -120,17 +113,16 @@ struct NodeState {
     return record
   }
 
-  /// This is true if blank disks replace the node's missing disks, while the node keeps its other
-  /// disks and its wipe counter (generation) stays the same.
+  /// Whether blank disks replace the missing ones, while the other disks and the generation stay.
   var replacesDisks: Bool {
     let replacesSystemDisk = outcome == .newSystemDisk && !storage.hasCheckpoint
     return outcome == .newDataDisks || replacesSystemDisk
   }
 
-  /// This is true if a master that is being reinstalled keeps the cluster's data on its data disks.
+  /// Whether a master that is being reinstalled keeps the cluster's data on its data disks.
   var keepsMasterData: Bool { keepsDataDisks && storage.keepsMasterData }
 
-  /// This is true if the node is a VM that has no disk from an earlier installation.
+  /// Whether the node is a VM that has no disk from an earlier installation.
   var hasOnlyNewDisks: Bool {
     node.existing == nil && !reusesSystemDisk && !keepsDataDisks
       && retainedMetadata?.keptSerials.isEmpty != false
@@ -142,8 +134,7 @@ struct NodeState {
     if case .facts(let facts) = observation { facts } else { nil }
   }
 
-  /// This explains why the node's facts are unknown, so that a run has to inspect it first. It is
-  /// nil if the node reported its facts.
+  /// The reason why the node's facts are unknown, so that a run has to inspect it first.
   var missingFactsReason: String? {
     switch observation {
     case .facts: nil
@@ -155,8 +146,7 @@ struct NodeState {
     }
   }
 
-  /// This explains why DC/OS has to be installed. It is nil for the bootstrap node, and for a node
-  /// that is installed, assumed to be installed, or broken.
+  /// The reason to install DC/OS, or nil for a bootstrap, installed or broken node.
   var installReason: String? {
     guard node.role != .bootstrap, !isAssumedInstalled else { return nil }
     switch facts?.dcos {
@@ -167,21 +157,19 @@ struct NodeState {
     }
   }
 
-  /// This is the metadata that belongs to the system disk which the node will keep running on, or
-  /// nil if the node gets a new disk.
+  /// The metadata of the system disk that the node keeps, or nil if it gets a new disk.
   var retainedMetadata: VMMetadata? {
     restoredMetadata ?? (transition.createsVM ? nil : vm?.metadata)
   }
 
-  /// This is true for an imported node that already works, whose packages, Docker and system
-  /// settings are therefore left unchanged.
+  /// Whether the node is imported and works, so its packages, Docker and settings stay unchanged.
   var keepsSystemSetup: Bool {
     guard isImported, let facts else { return false }
     guard node.role == .bootstrap else { return facts.dcos.isFinished }
     return facts.prerequisites.contains { $0.item == "docker:service" && !$0.needsFix }
   }
 
-  /// This is the VM whose system disk the plan replaces while keeping its data disks, if any.
+  /// The VM whose system disk the plan replaces while keeping its data disks.
   var reimagedVM: VM? {
     if case .remake = transition, keepsDataDisks { vm } else { nil }
   }
@@ -192,8 +180,7 @@ struct NodeState {
     } ?? []
   }
 
-  /// This is the error to report, with the kind of problem, if the node is too broken to repair
-  /// without a new system disk. It is nil for any other node.
+  /// The error and problem of a node that is too broken to repair without a new system disk.
   var brokenNodeRefusal: (ForgeError, Problem.Kind)? {
     func refused(
       _ summary: String, _ observed: String
@@ -226,8 +213,7 @@ struct NodeState {
 extension [NodeState] {
   var masters: [NodeState] { filter { $0.node.role == .master } }
 
-  /// These are copies of the node states in which each uninspected node is assumed to have DC/OS if
-  /// its VM's metadata shows a finished installation.
+  /// The states with DC/OS assumed on each uninspected node whose metadata shows it as installed.
   var assumingInstalled: [NodeState] {
     func assuming(_ nodeState: NodeState) -> NodeState {
       var nodeState = nodeState
@@ -251,8 +237,8 @@ extension [NodeState] {
     return members.contains { $0.installReason != nil } ? members : map(assuming)
   }
 
-  /// These steps wait for SSH on the masters that this run starts. A step that queries the masters
-  /// must run after them, or it would deadlock when only one step may run at a time.
+  /// The steps that wait for SSH on the masters that this run starts. A step that queries the
+  /// masters must run after them, or it would deadlock when only one step may run at a time.
   var startingMasterSteps: [StepID] {
     filter { nodeState in
       guard nodeState.node.role == .master else { return false }

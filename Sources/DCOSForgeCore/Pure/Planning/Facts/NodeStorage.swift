@@ -1,17 +1,15 @@
 import ForgeModel
 
-/// Describes which of a node's domain, disks and stored metadata still exist, and how to recover
-/// from any that are missing.
+/// What exists of a node's domain, disks and metadata, and how to recover what is missing.
 struct NodeStorage {
   enum Domain { case undefined, off, on }
 
-  /// Describes whether a disk exists. A disk is `unlisted` while its pool is inactive or appears to
-  /// be unmounted.
+  /// Whether a disk exists. It is `unlisted` while its pool is inactive or seems unmounted.
   enum Presence { case present, missing, unlisted }
 
   struct Disk {
     let id: VolumeID
-    /// This is the data disk's specification, or nil for the system disk.
+    /// The data disk, or nil for the system disk.
     let data: DataDisk?
     let presence: Presence
 
@@ -19,19 +17,17 @@ struct NodeStorage {
   }
 
   enum Outcome {
-    /// None of the node's disks is known to be missing. If its libvirt domain is missing, a new
-    /// domain is defined with these disks.
+    /// No disk known to be missing. A missing domain is defined again with these disks.
     case intact
-    /// A disk was deleted, and its only remaining copy is the file that the running QEMU process
-    /// has open.
+    /// A deleted disk whose only remaining copy is the file that QEMU has open.
     case lastCopy
-    /// DC/OS is reinstalled on a new system disk, and the surviving data disks are kept.
+    /// A reinstallation on a new system disk, with the surviving data disks.
     case newSystemDisk
-    /// The system disk is kept, and blank disks replace the missing data disks.
+    /// Blank disks in place of the missing data disks, with the old system disk.
     case newDataDisks
-    /// The node gets a new VM with new disks, as after a wipe, and any old disks are kept.
+    /// A new VM with new disks, as after a wipe. Any old disks are kept.
     case replacement
-    /// The node has no domain and no known disks to reuse.
+    /// No domain, and no known disks to reuse.
     case empty
   }
 
@@ -39,12 +35,11 @@ struct NodeStorage {
   let domain: Domain
   let system: Disk
   let data: [Disk]
-  /// This is the domain's metadata or, without a domain, the copy stored with the disks.
+  /// The domain's metadata or, without a domain, the copy stored with the disks.
   let metadata: VMMetadata?
-  /// This is true if the pool contains a saved Mesos agent checkpoint but the node has no domain,
-  /// because replacing its system disk was interrupted.
+  /// Whether an interrupted reimage left a Mesos checkpoint in the pool, but no domain.
   var hasCheckpoint = false
-  /// These backing files were deleted, but a running VM still has them open.
+  /// The deleted backing files that a running VM still has open.
   var missingBacking: [(path: String, of: VolumeID)] = []
 
   var outcome: Outcome {
@@ -66,15 +61,13 @@ struct NodeStorage {
 
   var missing: [Disk] { ([system] + data).filter { $0.presence == .missing } }
 
-  /// This describes each missing disk and backing file, for use in messages.
   var missingFiles: [String] {
     missing.map(\.purpose) + missingBacking.map { "backing file \($0.path.fileName)" }
   }
 
-  /// These disks are either missing themselves, or lack a backing file.
   var disksWithMissingFiles: [VolumeID] { missing.map(\.id) + missingBacking.map(\.of) }
 
-  /// These data disks may contain files, and so must not be formatted.
+  /// The data disks that may contain files, and so must not be formatted.
   var kept: [DataDisk] {
     let left = data.filter {
       $0.presence == .present || $0.presence == .unlisted && domain != .undefined
@@ -87,20 +80,18 @@ struct NodeStorage {
     return left.filter { metadata.keptSerials.contains($0.serial) }
   }
 
-  /// These disks contain a master's ZooKeeper snapshots and transaction logs. Their state is taken
-  /// to stand for all of the master's databases.
+  /// The disks with ZooKeeper's snapshots and logs, which stand for all of a master's databases.
   private var zooKeeperDisks: [Disk] {
     ["snapshot", "transactions"].map { disk(holding: "/var/lib/dcos/exhibitor/zookeeper/" + $0) }
   }
 
-  /// This is true if a master has lost its ZooKeeper data. Such a master cannot simply be started,
-  /// because an empty ZooKeeper must not vote.
+  /// Whether a master has lost its ZooKeeper data. It cannot simply be started, because an empty
+  /// ZooKeeper must not vote.
   var hasLostMasterData: Bool {
     role == .master && zooKeeperDisks.contains { $0.presence == .missing }
   }
 
-  /// This is true if a member of the ensemble has its ZooKeeper data on surviving data disks,
-  /// regardless of what happens to its system disk.
+  /// Whether a member of the ensemble has its ZooKeeper data on surviving data disks.
   var keepsMasterData: Bool {
     zooKeeperDisks.allSatisfy { $0.data.map(kept.contains) == true }
       && metadata?.awaitsQuorumVerification != true
@@ -108,8 +99,7 @@ struct NodeStorage {
 
   var lacksCheckpoint: Bool { role.isAgent && lacks("/var/lib/mesos/slave/meta") && !hasCheckpoint }
 
-  /// These Mesos MOUNT disks survive, but the agent has lost the checkpoint that records their
-  /// reservations.
+  /// The surviving Mesos MOUNT disks whose reservations were lost with the agent's checkpoint.
   var unreservedDisks: [DataDisk] {
     kept.filter { lacksCheckpoint && $0.mount.hasPrefix("/dcos/volume") }
   }
@@ -188,8 +178,7 @@ extension ClusterInventory {
         ? missingBacking(of: vm) : [])
   }
 
-  /// Returns the VM's backing files that are missing. Only files in pools that could be listed can
-  /// be detected as missing.
+  /// Returns the VM's missing backing files, as far as their pools could be listed.
   private func missingBacking(of vm: VM) -> [(path: String, of: VolumeID)] {
     let host = vm.record.hypervisor
     let pools = hypervisors[host]?.pools ?? []
@@ -203,7 +192,7 @@ extension ClusterInventory {
     }
   }
 
-  /// Returns the disks in a VM's metadata, each paired with the matching device of its domain.
+  /// Returns the disks in a VM's metadata, each with the matching device of its domain.
   func attachedDisks(of vm: VM) -> [(id: VolumeID, disk: DomainRecord.Disk)] {
     let devices =
       [vm.record.systemDisk] + vm.metadata.dataDisks.map { vm.record.dataDisk($0.serial) }

@@ -7,61 +7,50 @@ package import ForgeNodeProtocol
 package struct ObservedCluster: Sendable {
   /// The result of trying to read a node's facts over SSH.
   package enum Node: Hashable, Sendable {
-    /// The node's VM is not running, so it was not queried.
+    /// A node that was not queried, because its VM is not running.
     case notRunning
-    /// The node should be running, but did not respond.
+    /// A node that should be running, but did not respond.
     case unreachable(ForgeError)
-    /// The node reported these facts.
     case facts(FactsReport)
   }
 
-  /// The hypervisors are keyed by their names in the cluster file.
+  /// The hypervisors by their names in the cluster file.
   package var hypervisors: [String: ObservedHypervisor]
-  /// These hypervisors did not respond. This is always empty for a command that creates anything.
+  /// The hypervisors that did not respond. A command that creates anything has none.
   package var unreachable: [String: ForgeError] = [:]
-  /// This has the observations of the nodes in the cluster file.
   package var nodes: [NodeName: Node]
-  /// These nodes are outside the run's selection, so they were not queried over SSH.
+  /// The nodes outside the run's selection, which were not queried over SSH.
   package var uninspected: Set<NodeName>
-  /// This is the order in which to take masters down, and is empty unless the command takes some
-  /// down.
+  /// The order in which to take masters down, or empty unless the command takes some down.
   package var masterOrder: [NodeName] = []
-  /// This determines which masters can go down without losing the quorum. It is nil unless the
-  /// request takes a master down.
+  /// The guard of the quorum, or nil unless the request takes a master down.
   package var quorum: QuorumGuard?
-  /// This is the masters' health, which is nil unless ``AvailabilityGuards`` needs it to check the
-  /// plan.
+  /// The masters' health, or nil unless ``AvailabilityGuards`` needs it.
   package var masterHealth: ClusterHealth?
-  /// These describe the masters' DC/OS installations. Like ``survey``, they are read only when the
-  /// command is `restore`.
+  /// The masters' DC/OS installations. Like ``survey``, they are read only for `restore`.
   package var descriptions: [NodeName: NodeDescription] = [:]
   package var survey = AgentSurvey()
-  /// The surviving master has no record of these persistent volumes, so rebuilding the masters from
-  /// its data would destroy them. It is empty unless such a rebuild is planned.
+  /// The persistent volumes that a planned rebuild would destroy, as the survivor lacks them.
   package var volumesLostByRebuild = AgentSurvey()
-  /// This is the `genconf/` on the bootstrap node. It is fetched only if the configuration inputs
-  /// that the nodes have recorded differ from the local configuration.
+  /// The bootstrap node's `genconf/`, fetched only if the recorded inputs differ from the local
+  /// ones.
   package var generatedConfig: GenconfFiles?
-  /// This is the Mesos leader's list of agents, which is fetched only when the command is `up`.
+  /// The Mesos leader's list of agents, fetched only for `up`.
   package var agentList: AgentsReport?
-  /// These changes were made to the nodes' DC/OS outside dcosforge. The planner fills this in when
-  /// it converts the configuration inputs that the nodes have recorded to the current format.
+  /// The changes made to the nodes' DC/OS outside dcosforge. The planner fills in this and
+  /// `generatedNodes` when it converts the recorded inputs to the current format.
   var drifts: [NodeName: NodeDrift] = [:]
-  /// These nodes run a DC/OS configuration that dcosforge generated. The planner fills this in when
-  /// it converts the configuration inputs that the nodes have recorded to the current format.
+  /// The nodes that run a DC/OS configuration that dcosforge generated.
   var generatedNodes: Set<NodeName> = []
-  /// These nodes respond although no hypervisor has their VM.
   package var nodesRespondingWithoutVM: Set<NodeName> = []
-  /// These are the authorized keys from the seed images of unreachable VMs that dcosforge 0.1.0 or
-  /// earlier created. They are keyed by the VM's `MachinePart.login` value.
+  /// The authorized keys from the seed images of unreachable VMs that dcosforge 0.1.0 or earlier
+  /// created, by `MachinePart.login` value.
   package var seedKeys: [String: [String]] = [:]
-  /// This maps each running agent whose system disk will be replaced to the Mesos persistent
-  /// volumes on that disk.
+  /// The persistent volumes on each running agent's system disk that will be replaced.
   package var systemVolumes: [NodeName: Result<SystemVolumes, ForgeError>] = [:]
-  /// This has the state of the agents that will be restarted or erased.
+  /// The state of the agents that will be restarted or erased.
   package var agents: [NodeName: AgentStateReport] = [:]
-  /// This is the Mesos leader's list of agents, which is fetched only if the disk of an agent that
-  /// did not respond is to be erased.
+  /// The Mesos leader's list of agents, fetched only to erase an agent that did not respond.
   package var listedAgents: AgentsReport?
 
   package init(
@@ -97,11 +86,9 @@ package struct ObservedCluster: Sendable {
       next: [.startHypervisor], code: .libvirtOutOfReach)
   }
 
-  /// These are the facts about each hypervisor's machine, keyed by hypervisor name.
   package var hosts: [String: HostFacts] { hypervisors.mapValues(\.host) }
 
-  /// Returns the volumes in the pools with this UUID on all hypervisors. Returns nil if no such
-  /// pool exists, or if any of them cannot be listed.
+  /// Returns the pool's volumes on all hypervisors, or nil if it is absent or one cannot list it.
   package func volumes(inPool uuid: String) -> [String]? {
     let there = hypervisors.values.filter { $0.pools.contains { $0.uuid == uuid } }
     guard !there.isEmpty, there.allSatisfy({ $0.poolContents != nil }) else { return nil }
@@ -114,25 +101,21 @@ package struct ObservedHypervisor: Sendable {
   package var host: HostFacts
   package var networks: [NetworkRecord]
   package var pools: [PoolRecord]
-  /// This lists the cluster's pool, and is nil while the pool is inactive or has no directory.
+  /// The listing of the cluster's pool, or nil while it is inactive or has no directory.
   package var poolContents: PoolContents?
-  /// This is true if the cluster's pool is not defined but its directory still exists, in which
-  /// case ``pools`` lists it as inactive.
+  /// Whether only the pool's directory exists, in which case ``pools`` lists it as inactive.
   package var isPoolUndefined = false
-  /// These unrelated files are in the directory where the cluster's pool would be created.
+  /// The unrelated files in the directory where the cluster's pool would be created.
   package var foreignFiles: [String] = []
-  /// This is the free space that the pool's file system reports, and is queried only by the
-  /// `doctor` command.
+  /// The free space of the pool's file system, queried only by `doctor`.
   package var freeSpace: ByteCount?
   package var domains: [DomainRecord]
-  /// This maps each storage pool that may contain data disks, apart from the cluster's own pool, to
-  /// its volume names. Inactive pools are left out.
+  /// The volume names of each other active pool that may contain data disks.
   package var dataPools: [String: Set<String>] = [:]
   package var keptDisks: [KeptDisk] = []
-  /// These are the snapshots of all domains, which are listed only if a VM or disk is to be
-  /// removed.
+  /// The snapshots of all domains, listed only if a VM or disk is to be removed.
   package var snapshots: [SnapshotRecord] = []
-  /// This has the disk images that may be qcow2 overlays, and their backing files, keyed by path.
+  /// The disk images that may be qcow2 overlays, and their backing files, by path.
   package var files: [String: VolumeRecord] = [:]
 
   package init(

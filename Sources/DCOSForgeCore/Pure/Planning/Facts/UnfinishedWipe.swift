@@ -4,12 +4,12 @@ package import ForgeModel
 /// encounters one reports it.
 package struct UnfinishedWipe: Hashable, Sendable {
   enum Progress: Sendable {
-    /// The run ended between powering the old VM off and removing it, or between two masters.
+    /// The stage between powering the old VM off and removing it, or between two masters.
     case oldVMExists
-    /// The old VM is removed, and DC/OS is not installed on the new one yet.
+    /// The stage after the old VM's removal, until DC/OS is installed on the new one.
     case reinstalling
     case reinstalled
-    /// `wipe --keep-data-disks` has not erased the system disk yet.
+    /// The stage before `wipe --keep-data-disks` has erased the system disk.
     case reimaging
   }
 
@@ -55,8 +55,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
 package struct KeptData: Sendable {
   /// The unfinished wipes, in the order of the cluster file.
   package private(set) var wipes: [UnfinishedWipe] = []
-  /// One note for each other agent whose persistent volumes lie on a kept disk, because it was
-  /// retired or replaced.
+  /// One note for each other agent, retired or replaced, with persistent volumes on a kept disk.
   package private(set) var notes: [ForgeError] = []
   /// The disks to which `wipe --undo` would return a node without harm, with that command.
   package private(set) var undoable: [VolumeID: Remedy] = [:]

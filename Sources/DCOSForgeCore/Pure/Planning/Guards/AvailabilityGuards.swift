@@ -2,9 +2,8 @@ import ForgeDCOS
 package import ForgeHealth
 package import ForgeModel
 
-/// These checks refuse a plan that takes down a node which could not rejoin because the masters are
-/// unhealthy. They examine the plan's steps and what those steps would destroy. If the masters may
-/// still recover, the plan is not refused, and the step waits for the masters instead.
+/// The checks that refuse to take down a node that could not rejoin unhealthy masters. If the
+/// masters may still recover, the plan is not refused, and the step waits for them instead.
 package struct AvailabilityGuards {
   private let plan: Plan
   private let blueprint: Blueprint
@@ -19,14 +18,12 @@ package struct AvailabilityGuards {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// This is true if the plan takes down nodes that must be able to rejoin the cluster, so that it
-  /// must be computed again once the masters' health is known.
+  /// Whether the plan must be computed again once the masters' health is known.
   package var needsMasterHealth: Bool {
     !(agents.isEmpty && wipedNodes(after: .quorum).isEmpty && resizedMaster == nil)
   }
 
-  /// This is true if DC/OS's own node checks must run when the masters' health is read, which is
-  /// needed only before a master is resized.
+  /// Whether reading the masters' health must run DC/OS's own checks, as before a master's resize.
   package var needsNodeChecks: Bool { resizedMaster != nil }
 
   private var applies: Bool {
@@ -51,7 +48,7 @@ package struct AvailabilityGuards {
     }
   }
 
-  /// These planned steps may improve a master's health.
+  /// The planned steps that may improve a master's health.
   private var masterSteps: [StepID] {
     let masters = spec.nodes(.master).map(\.name)
     return plan.steps.filter {
@@ -59,8 +56,7 @@ package struct AvailabilityGuards {
     }.map(\.id).filter { ![.authorizedKeys, .recordMigration].contains($0.kind) }
   }
 
-  /// This is the masters' health, or nil if it was not read or every failing component is still
-  /// starting.
+  /// The masters' health, or nil if it was not read or every failing component is still starting.
   private var health: ClusterHealth? {
     guard let health = observed.masterHealth else { return nil }
     let causes = health.causes
@@ -70,9 +66,7 @@ package struct AvailabilityGuards {
     return !causes.isEmpty && isStarting ? nil : health
   }
 
-  /// These agents lose their tasks or their Mesos registration under the plan, so the masters must
-  /// be able to readmit them. The list is empty if the command or the plan is exempt from that
-  /// check.
+  /// The agents that the masters must be able to readmit, or none if the plan is exempt.
   private var agents: [NodeName] {
     guard applies, masterSteps.isEmpty else { return [] }
     let steps = plan.steps.filter { step in
@@ -87,8 +81,7 @@ package struct AvailabilityGuards {
       "the masters have no quorum, so an agent that goes down may not rejoin", agents, blocker)
   }
 
-  /// Returns the nodes that `wipe` removes or gives a new system disk only after a step of the kind
-  /// `gate` has passed.
+  /// Returns the nodes that `wipe` removes or reimages only after a `gate` step has passed.
   private func wipedNodes(after gate: StepKind) -> [NodeName] {
     guard applies, request.command == .wipe else { return [] }
     let erasures = plan.steps.filter {
@@ -98,8 +91,8 @@ package struct AvailabilityGuards {
       blueprint.replacement.nodes.union(request.reimaging).contains)
   }
 
-  /// This refusal stops a wipe before anything is recorded if the nodes are already known to be
-  /// unable to rejoin, because the bootstrap node is unreachable or a master is unhealthy.
+  /// A refusal, before anything is recorded, of a wipe whose nodes are known to be unable to
+  /// rejoin.
   var rejoinRefusal: ForgeError? {
     if let bootstrap = spec.bootstrap?.name, let seen = plan.unseen[bootstrap],
       case let nodes = wipedNodes(after: .serve), !nodes.isEmpty
@@ -122,8 +115,7 @@ package struct AvailabilityGuards {
     )
   }
 
-  /// This is the first master that `up` restarts to resize its VM, or nil if the plan also does
-  /// other work on masters.
+  /// The first master that `up` restarts to resize it, or nil if the masters have other work too.
   private var resizedMaster: NodeName? {
     guard applies, request.command == .up, spec.nodes(.master).count > 1 else { return nil }
     return masterSteps.allSatisfy { $0.kind == .restart } ? masterSteps.first?.node : nil

@@ -2,8 +2,7 @@ import ForgeDCOS
 import ForgeHealth
 package import ForgeModel
 
-/// The checks that protect a running cluster from a request, in the order in which they are
-/// evaluated.
+/// The checks that protect a running cluster from a request, in the order of their evaluation.
 enum Guard: CaseIterable {
   case selection, keys, hypervisors, lastCopy, recoveredInstaller, masterQuorum, agentQuorum, rejoin
 
@@ -15,12 +14,10 @@ enum Guard: CaseIterable {
   }
 }
 
-/// Runs the safety checks that protect a running cluster, such as the quorum check, against one
-/// plan.
+/// The evaluation of every ``Guard`` against one plan.
 struct Guards {
   let inventory: ClusterInventory
-  /// This is the cluster as it was actually observed, without the metadata changes that the plan
-  /// records before its first step.
+  /// The cluster as observed, without the metadata changes that the plan records first.
   let observed: ObservedCluster
   let plan: Plan
 
@@ -76,8 +73,8 @@ struct Guards {
     return reviews.lazy.compactMap { $0.unlistedPoolError(ignoring: erased) }.first
   }
 
-  /// This error is set if the request has to log in to a node whose SSH keys are missing. A restart
-  /// and a snapshot end with a login, and stopping a master starts with one to check the quorum.
+  /// An error if the request has to log in to a node whose SSH keys are missing. A restart and a
+  /// snapshot end with a login, and stopping a master starts with one to check the quorum.
   private var missingKey: ForgeError? {
     let missing = inventory.blueprint.wanted.keys.missing
     return switch request.action {
@@ -89,8 +86,7 @@ struct Guards {
     }
   }
 
-  /// This is the error that refuses a request that could conflict with VMs or disks on unreachable
-  /// hypervisors, or nil if there is no such risk.
+  /// A refusal if the request could conflict with VMs or disks on unreachable hypervisors.
   private var hypervisorRefusal: ForgeError? {
     guard !observed.unreachable.isEmpty else { return nil }
     let hidden = masters(among: unlocated).map(\.description)
@@ -155,8 +151,7 @@ struct Guards {
       ? nil : quorum.refusal(stopping: going, of: spec)
   }
 
-  /// Refuses a restart while most masters are off, because a restart waits for each node to rejoin,
-  /// which requires a quorum.
+  /// Refuses a restart while most masters are off, because rejoining requires a quorum.
   private func stoppedRefusal(_ nodes: [NodeName]) -> ForgeError? {
     let masters = spec.nodes(.master)
     let off = masters.filter { $0.existing == nil && !running.contains($0.name) }
@@ -169,8 +164,7 @@ struct Guards {
 }
 
 extension Request {
-  /// Returns a refusal if the request cannot apply to its selected nodes, regardless of their
-  /// state.
+  /// Returns a refusal if the request cannot apply to its nodes, whatever their state.
   package func selectionRefusal(_ spec: ClusterSpec, replacing nodes: Set<NodeName>) -> ForgeError?
   {
     let existing = spec.existingNodes.map(\.name)

@@ -1,7 +1,6 @@
 import ForgeModel
 
-/// Adds dependencies so that a node is taken down only after the steps that verify that it can
-/// be reinstalled.
+/// The dependencies that let a node go down only once it is known that it can be reinstalled.
 struct RejoinGates {
   static let kinds: [StepKind] = [.baseImage, .serve, .verifyServed, .quorum]
 

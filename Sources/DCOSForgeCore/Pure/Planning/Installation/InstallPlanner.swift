@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Plans the steps that take a node from being reachable over SSH to running DC/OS.
+/// The planner that takes a node from being reachable over SSH to running DC/OS.
 struct InstallPlanner {
   let blueprint: Blueprint
   let placement: Placement
@@ -12,22 +12,21 @@ struct InstallPlanner {
   let step: StepFactory
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// Up to this many agents on new VMs are installed without first trying one as a canary, because
-  /// waiting for the canary would take longer than wiping them all after a failure.
+  /// The most agents on new VMs to install without a canary. Waiting for one would take longer than
+  /// wiping them all after a failure.
   private static let maxAgentsWithoutCanary = 5
 
   var packagesForLayers: LayerPlanner.Packages {
-    // During an upgrade, the disk images for new VMs are prepared without DC/OS's packages. Waiting
-    // would deadlock, because the packages are generated only after a health check that needs those
-    // VMs.
+    // During an upgrade, layers are built without DC/OS's packages. Waiting would deadlock, because
+    // the packages are generated only after a health check that needs the new VMs.
     guard upgrade.nodes.isEmpty, !defersUpgrade,
       let bootstrap = nodeStates.first(where: { $0.node.role == .bootstrap }),
       !bootstrap.isAssumedInstalled
     else { return .unavailable }
     guard let serve = bootstrapSteps(bootstrap).last else { return .served }
-    // With several hypervisors, disk images are prepared without waiting for DC/OS's packages.
-    // Waiting would deadlock, because the masters' `reach-peers` step waits for an agent, which
-    // waits for its disk image.
+    // With several hypervisors, layers are built without waiting for DC/OS's packages. Waiting
+    // would deadlock, because the masters' `reach-peers` step waits for an agent, which waits for
+    // its layer.
     return blueprint.request.extent.lastStage < .bootstrap || spansHosts
       ? .unavailable : .servedBy(serve.id)
   }
@@ -146,9 +145,8 @@ struct InstallPlanner {
     return steps + agentSteps(agents)
   }
 
-  /// Returns the steps that unpack the DC/OS packages on nodes ahead of the installation. The
-  /// masters go first so that they have the bootstrap node to themselves, and the agents unpack
-  /// while the quorum forms.
+  /// Returns the steps that unpack the packages in advance. The masters go first so that they have
+  /// the bootstrap node to themselves, and the agents unpack while the quorum forms.
   private func stagingSteps(_ due: [NodeState]) -> [PlannedStep] {
     guard spec.dcos.stagesPackages else { return [] }
     let masters = due.masters.map { StepID(.stagePackages, $0.node.name) }
@@ -159,9 +157,8 @@ struct InstallPlanner {
     }
   }
 
-  /// Returns the steps that install the agents, with public agents last. Unless there are only a
-  /// few agents and all have new disks, the first agent is a canary, and the others start only
-  /// after the Mesos leader lists it.
+  /// Returns the steps that install the agents, public ones last. Unless they are few and all have
+  /// new disks, the first is a canary, and the others wait until the Mesos leader lists it.
   private func agentSteps(_ agents: [NodeState]) -> [PlannedStep] {
     let needsCanary =
       agents.count > Self.maxAgentsWithoutCanary || !agents.allSatisfy(\.hasOnlyNewDisks)
@@ -183,9 +180,7 @@ struct InstallPlanner {
     }
   }
 
-  /// These nodes may already run DC/OS, and serve to verify an installer that was rebuilt from a
-  /// node's packages. That installer must reproduce their DC/OS configuration. The list is empty
-  /// for any other installer.
+  /// The nodes that may run DC/OS, whose configuration a recovered installer must reproduce.
   private var referenceNodes: [NodeName] {
     guard blueprint.wanted.installer.isRecovered else { return [] }
     let staying = nodeStates.filter {
@@ -197,10 +192,10 @@ struct InstallPlanner {
     return (masters + candidates.filter(\.node.role.isAgent).prefix(2)).map(\.node.name)
   }
 
-  /// These steps run the operator's scripts that have not yet succeeded on their nodes. A script
-  /// may restart anything, so installed masters run theirs one at a time and stop at the first
-  /// failure. The post-installation scripts of the masters and the bootstrap node also wait for the
-  /// agents, which depend on those nodes.
+  /// The steps for the operator's scripts that have not yet succeeded. A script may restart
+  /// anything, so installed masters run theirs one at a time and stop at the first failure. The
+  /// post-installation scripts of the masters and the bootstrap node also wait for the agents,
+  /// which depend on those nodes.
   var scriptSteps: [PlannedStep] {
     guard !spec.site.scripts.isEmpty else { return [] }
     let agents = spec.nodes.filter(\.role.isAgent).flatMap {

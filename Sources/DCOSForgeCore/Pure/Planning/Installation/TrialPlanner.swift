@@ -1,7 +1,7 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// Plans the test task (the trial), which verifies that newly installed agents can run a task.
+/// The planner of the trial, which verifies that newly installed agents can run a task.
 struct TrialPlanner {
   let request: Request
   let spec: ClusterSpec
@@ -11,8 +11,7 @@ struct TrialPlanner {
   let hasLostMajority: Bool
   let step: StepFactory
 
-  /// These steps run a test task on the agents that this run installs, and on those that a failed
-  /// or interrupted run left untested.
+  /// The trial of the agents that this run installs, or that an earlier run left untested.
   var steps: [PlannedStep] {
     let checks: [HealthComponent] = [.taskLaunch, .marathon]
     guard request.command.canRunStep(.trial), !mayHavePendingRestore,
@@ -29,9 +28,8 @@ struct TrialPlanner {
     return [trial.with(.trial(agents: agents.map(\.node.name), excluded: uninspected))]
   }
 
-  /// This is true if the cluster's data may still have to be restored from a backup. No test task
-  /// is then launched, because a new resource offer can make Marathon destroy persistent volumes
-  /// that it does not know.
+  /// Whether a backup may still have to be restored. No trial task is then launched, because a new
+  /// resource offer can make Marathon destroy persistent volumes that it does not know.
   private var mayHavePendingRestore: Bool {
     let mastersAreNew = nodeStates.allSatisfy { $0.node.role != .master || $0.installReason != nil }
     let agentsStay = nodeStates.contains { $0.node.role.isAgent && $0.installReason == nil }
@@ -52,9 +50,8 @@ extension Plan {
 }
 
 extension LimitSpec {
-  /// At most this many agents are tested at once, because Marathon allows only 100 deployments.
+  /// The most agents to test at once, because Marathon allows only 100 deployments.
   package static let trialBatch = 40
-  /// Running test tasks on one batch of agents takes at most this long, even if every timeout
-  /// expires.
+  /// The longest that the trial of one batch takes, even if every timeout expires.
   package static let trialLimit = Duration.seconds(600)
 }

@@ -1,4 +1,4 @@
-/// The dcosforge commands that lock the cluster, with the kinds of step that each may run.
+/// The commands that lock the cluster, with the kinds of step that each may run.
 package enum Command: String, CaseIterable, Sendable {
   case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy, adopt, backup
 

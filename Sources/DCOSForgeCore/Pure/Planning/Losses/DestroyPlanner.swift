@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeSupport
 
-/// Plans `destroy` and `disks delete`.
+/// The planner for `destroy` and `disks delete`.
 struct DestroyPlanner {
   let inventory: ClusterInventory
   let assessor: LossAssessor
@@ -9,7 +9,6 @@ struct DestroyPlanner {
   private var blueprint: Blueprint { inventory.blueprint }
   private var conflicts: UsageRefusals { UsageRefusals(inventory: inventory) }
 
-  /// Returns a plan with one step for each hypervisor that has any of the cluster's objects.
   func destroyPlan(keepingImage: Bool) -> Plan {
     var steps: [PlannedStep] = []
     var refusals: [ForgeError] = []
@@ -79,7 +78,7 @@ struct DestroyPlanner {
     return refusals
   }
 
-  /// Returns the plan that erases the given disks of removed VMs and unused prepared disk images.
+  /// Returns the plan that erases the given kept disks and unused layers.
   func plan(deleting ids: [VolumeID], unreachable: [String: ForgeError]) -> Plan {
     let byID = Dictionary(grouping: inventory.keptDisks, by: \.id)
     let disks = ids.compactMap { byID[$0]?.first }
@@ -131,22 +130,19 @@ extension ClusterIdentity {
     }.map(\.name)
   }
 
-  /// Returns the volumes in the cluster's pool that `destroy` deletes. Volumes with plain names
-  /// that contain no hash, such as `NODE-N.qcow2`, come first.
+  /// Returns the volumes in the cluster's pool that `destroy` deletes, plain names first.
   func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
     let all = found.poolContents?.all ?? []
     return plainVolumes(among: all, domains: found.domains)
       + all.filter { isManagedVolumeName($0) && !(keepingImage && Self.isImage($0, among: all)) }
   }
 
-  /// Returns whether `destroy --keep-image` keeps the volume, which it does for a base image and
-  /// for a finished prepared disk image that is backed by one.
+  /// Returns whether `destroy --keep-image` keeps the volume: a base image or its finished layer.
   package static func isImage(_ volume: String, among volumes: [String]) -> Bool {
     Blueprint.isBaseImage(volume) || PreparedLayer.isSealed(volume, among: volumes)
   }
 
-  /// Describes what `destroy` deletes from the cluster's pool, or returns nil if it deletes
-  /// nothing.
+  /// Describes what `destroy` deletes from the cluster's pool, if anything.
   package func poolLossDescription(_ found: ObservedHypervisor, keepingImage: Bool) -> String? {
     guard found.pools.contains(where: { $0.uuid == poolUUID }) else { return nil }
     guard found.poolContents != nil else {

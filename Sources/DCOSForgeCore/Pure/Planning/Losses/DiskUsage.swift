@@ -1,13 +1,12 @@
 package import ForgeModel
 
-/// Tracks which domains and qcow2 overlays depend on each file of one hypervisor, to decide whether
-/// a disk may be written or erased. Both the planner and `LossGate` consult it.
+/// The domains and qcow2 overlays that depend on each file of one hypervisor. The planner and
+/// `LossGate` consult it to decide whether a disk may be written or erased.
 package struct DiskUsage: Sendable {
   private struct Use {
     let domain: DomainRecord
     let path: String
-    /// This is the file directly above `path` in the domain's backing chain, or nil if `path` is
-    /// the top.
+    /// The file directly above `path` in the backing chain, or nil if `path` is the top.
     let overlay: String?
   }
 
@@ -15,9 +14,9 @@ package struct DiskUsage: Sendable {
   private let uri: String
   private let pools: [PoolRecord]
   private let files: [String: VolumeRecord]
-  /// These are the domains' uses of each disk file, keyed by file name.
+  /// The uses of each disk file, by file name.
   private var uses: [String: [Use]] = [:]
-  /// The paths of the overlays are keyed by the file name of their backing file.
+  /// The paths of the overlays, by the name of their backing file.
   private var overlays: [String: [String]] = [:]
 
   package init(
@@ -43,13 +42,12 @@ package struct DiskUsage: Sendable {
     }
   }
 
-  /// Returns the path that a volume has or would have, or just its name if its pool is not defined.
+  /// Returns the path that a volume has or would have, or just its name if its pool is undefined.
   package func path(of volume: VolumeID) -> String {
     (pools.first { $0.name == volume.pool }?.path).map { "\($0)/\(volume.name)" } ?? volume.name
   }
 
-  /// Returns the overlays that are backed by a file, whether or not they are attached. The file
-  /// itself need not exist.
+  /// Returns the overlays of a file, attached or not. The file itself need not exist.
   package func overlays(of path: String) -> [String] {
     // The cluster's own volumes can also match by name alone, because a pool may have moved behind
     // a symbolic link, which libvirt does not resolve.
@@ -78,8 +76,7 @@ package struct DiskUsage: Sendable {
     return stack
   }
 
-  /// Returns whether an overlay's backing file was modified after the overlay and after all files
-  /// above it.
+  /// Returns whether an overlay's backing file was modified after it and all files above it.
   private func isOutdated(_ overlay: String) -> Bool {
     guard let below = files[overlay]?.backing.flatMap({ files[$0]?.modified }) else { return false }
     return stack(from: overlay).allSatisfy { files[$0]?.modified ?? .max <= below }
@@ -95,8 +92,7 @@ package struct DiskUsage: Sendable {
     uses[path.fileName]?.first { $0.path.isSamePath(as: path) }?.domain
   }
 
-  /// Returns a refusal if the domain with this UUID must not write to a file, because the file
-  /// backs another disk or another domain is using it.
+  /// Returns a refusal if the file backs another disk, or another domain is using it.
   package func refusal(writing path: String, by uuid: String, of node: NodeName?) -> ForgeError? {
     let subject = node?.description ?? ""
     if let overlay = overlays(of: path).first(where: { !isObsolete($0) }) {

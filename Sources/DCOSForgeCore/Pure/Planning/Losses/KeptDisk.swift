@@ -7,24 +7,19 @@ package struct KeptDisk: Hashable, Sendable {
   package let id: VolumeID
   package let node: NodeName
   package let generation: Int
-  /// This is the text `system disk`, or `data disk` followed by the mount point if that can be
-  /// determined.
+  /// The text `system disk`, or `data disk` followed by the mount point if that is known.
   package let purpose: String
   package var volume: VolumeRecord
-  /// This is the last metadata of the VM that the disk belonged to.
+  /// The last metadata of the disk's VM.
   package var metadata: VMMetadata?
-  /// These are the address and keys from the cloud-init seed image of the VM that used this disk.
-  /// The image is read only if no VM metadata is stored with the disk, as with dcosforge 0.1.0 and
-  /// earlier.
+  /// The identity in the seed image of the disk's VM. It is read only if no metadata is stored with
+  /// the disk, as with dcosforge 0.1.0 and earlier.
   package var seed: SeedIdentity?
-  /// The command that would return the node to this disk without harm, if there is one. Only the
-  /// `disks` command determines it.
+  /// The command that would return the node to this disk without harm. Only `disks` determines it.
   package var undo: Remedy?
-  /// If this disk is an outdated copy, as after a migration, this names the hypervisor on which the
-  /// VM now uses a disk of the same name.
+  /// The hypervisor with the VM's current disk, if this is an outdated copy, as after a migration.
   package var supersededOn: String?
 
-  /// This describes the disk's purpose, name and size, for use in messages.
   package var detail: String {
     "kept \(purpose) \(id.name) (\(volume.capacity.rounded))"
       + (supersededOn.map { " on \(id.hypervisor); the VM has its own on \($0)" } ?? "")
@@ -32,7 +27,7 @@ package struct KeptDisk: Hashable, Sendable {
 
   var isSystemDisk: Bool { !id.name.contains(".data-") }
 
-  /// This is true if an interrupted `wipe` was going to erase the disk.
+  /// Whether an interrupted `wipe` was going to erase the disk.
   var isLeftByWipe: Bool { metadata?.pending.contains(.wiping) == true }
 
   var isOfGoneAgent: Bool { metadata?.pending.contains(.gone) == true }
@@ -56,8 +51,7 @@ package struct KeptDisk: Hashable, Sendable {
 }
 
 extension [KeptDisk] {
-  /// This summarizes the disks that no VM uses, as in `2 kept disks take 1.2 GiB`, and is nil if
-  /// there are none.
+  /// A summary such as `2 kept disks take 1.2 GiB`.
   package var summary: String? {
     guard !isEmpty else { return nil }
     let space = ByteCount(bytes: reduce(0) { $0 + $1.volume.allocation.bytes })
@@ -66,8 +60,7 @@ extension [KeptDisk] {
 }
 
 extension ClusterIdentity {
-  /// Returns the cluster's disks on a hypervisor that are attached to none of its VMs, without
-  /// their sizes and modification times.
+  /// Returns the kept disks on a hypervisor, without their sizes and modification times.
   package func keptDisks(on hypervisor: String, _ found: ObservedHypervisor) -> [KeptDisk] {
     let vms = owned(among: found.domains)
     let attached = Set(vms.flatMap(disks).map(\.id))

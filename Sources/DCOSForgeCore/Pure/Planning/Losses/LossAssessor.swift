@@ -2,7 +2,7 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// Determines what each step of a plan would destroy or interrupt, such as disks and running tasks.
+/// The assessment of what each step of a plan would destroy or interrupt.
 struct LossAssessor {
   let inventory: ClusterInventory
   let observed: ObservedCluster
@@ -11,8 +11,7 @@ struct LossAssessor {
 
   var volumes: VolumeLosses { VolumeLosses(inventory: inventory, observed: observed) }
 
-  /// Returns what a step of this kind would destroy or interrupt on a node. Only the kinds of loss
-  /// that ``StepCatalog`` declares for the step occur.
+  /// Returns a step's losses on a node, which are only of the kinds that ``StepCatalog`` declares.
   func losses(of kind: StepKind, on node: NodeName) -> [Loss] {
     let vm = inventory.vm(of: node)
     func interruption(_ detail: String) -> [Loss] {
@@ -65,8 +64,7 @@ struct LossAssessor {
       + vm.record.transientDevices.map { Loss(.detach, .device($0), of: node, $0) }
   }
 
-  /// Returns the losses from undefining a VM. Its disks are erased if `erases` is true, and kept
-  /// otherwise.
+  /// Returns the losses from undefining a VM. Its disks are kept unless `erases` is true.
   func removal(of vm: VM, erases: Bool) -> [Loss] {
     let node = vm.metadata.node
     let kind = erases ? Loss.Kind.erase : .detach
@@ -84,15 +82,13 @@ struct LossAssessor {
       + (vm.record.state.hasLiveMemoryState ? powerOff(vm) : [])
   }
 
-  /// Returns what would be lost by erasing disks that removed VMs left behind, including the
-  /// persistent volumes on them.
+  /// Returns the losses from erasing kept disks, including the persistent volumes on them.
   func erasure(of disks: [KeptDisk]) -> [Loss] {
     disks.map(\.erasure) + disks.flatMap(volumes.losses(on:))
   }
 
-  /// Returns the losses of the qcow2 overlays or copies that a disk has gained since dcosforge
-  /// created it. Overlays in the volume's pool are erased with it, while files elsewhere are only
-  /// detached because dcosforge does not own them.
+  /// Returns the losses of a disk's overlays or copies. Overlays in the volume's pool are erased
+  /// with it, while files elsewhere are only detached because dcosforge does not own them.
   private func erasure(of disk: DivergedDisk, on node: NodeName) -> [Loss] {
     let overlays = inventory.overlayVolumes(of: disk)
     let others = disk.files.filter { file in !overlays.contains { $0.name == file.fileName } }
@@ -140,11 +136,10 @@ extension ForgeError {
 }
 
 extension AgentStateReport {
-  /// A plan shows at most this many task names for one agent.
+  /// The most task names that a plan shows for one agent.
   private static let shownNames = 8
 
-  /// This describes the running tasks, such as `3 tasks: db, web (2)`, and is nil if there are
-  /// none.
+  /// A description of the running tasks, such as `3 tasks: db, web (2)`.
   var taskList: String? {
     let groups = runningNames.sorted().gathered(by: \.self)
     var names = groups.prefix(Self.shownNames).map { same in

@@ -1,12 +1,11 @@
 package import ForgeModel
 
-/// This index of the domains on all hypervisors detects two domains that claim the same node, MAC
-/// address or IP address. The planner and the check during a run share it, so that both apply the
-/// same rule.
+/// An index that detects two domains that claim the same node, MAC address or IP address. The
+/// planner and the check during a run share it, so that both apply the same rule.
 package struct NetworkUsage: Sendable {
   private let identity: ClusterIdentity
   private var domainsByNode: [NodeName: [DomainRecord]] = [:]
-  /// This index contains only the domains that are attached to the cluster's network.
+  /// The domains on the cluster's network, by MAC address.
   private var domainsByMAC: [String: [DomainRecord]] = [:]
   private var domainsByAddress: [IPv4Address: [DomainRecord]] = [:]
 

@@ -2,14 +2,11 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// This type lists the persistent volumes that are lost when an agent's disks are erased, and names
-/// each volume by its app.
+/// The persistent volumes that are lost when an agent's disks are erased, named by their apps.
 struct VolumeLosses {
   let inventory: ClusterInventory
   let observed: ObservedCluster
 
-  /// Returns the persistent volumes that are lost when the VM's disks are erased. If
-  /// `systemDiskOnly` is true, the result omits the volumes on data disks.
   func losses(on vm: VM, systemDiskOnly: Bool = false) -> [Loss] {
     let metadata = vm.metadata
     guard var volumes = volumes(on: vm) else { return unknownVolumesLoss(metadata) }
@@ -50,8 +47,7 @@ struct VolumeLosses {
     return listed.map { losses(of: $0.volumes, on: disk.node) } ?? unknownVolumesLoss(metadata)
   }
 
-  /// Returns the persistent volumes with these IDs, which were found on the node's system disk, for
-  /// the plan to list as lost.
+  /// Returns the losses of the persistent volumes with these IDs on the node's system disk.
   func losses(ofIDs ids: [String], on node: NodeName) -> [Loss] {
     let known = observed.agents[node]?.volumes ?? []
     return ids.map { id in
@@ -95,7 +91,7 @@ struct VolumeLosses {
 }
 
 extension VMMetadata {
-  /// This is true for an agent on which a Mesos framework may have created a persistent volume.
+  /// Whether a Mesos framework may have created a persistent volume on the node.
   package var mayHaveVolumes: Bool {
     role.isAgent && !hasNeverJoined
   }

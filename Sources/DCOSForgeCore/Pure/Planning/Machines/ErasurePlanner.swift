@@ -1,13 +1,12 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner decides which disks `wipe` erases, and when. The disks are normally erased in the
-/// last step, so that the wipe can be undone until then.
+/// The planner that decides which disks `wipe` erases, and when. They normally go in the last step,
+/// so that the wipe can be undone until then.
 struct ErasurePlanner {
   private let inventory: ClusterInventory
   private let step: StepFactory
-  /// On these hypervisors, the storage pool cannot hold the wiped nodes' old disks and their new
-  /// disks at the same time.
+  /// The hypervisors whose pool cannot hold the wiped nodes' old and new disks at once.
   private let hostsWithoutSpace: Set<String>
 
   init(inventory: ClusterInventory, step: StepFactory) {
@@ -28,15 +27,13 @@ struct ErasurePlanner {
       }.keys)
   }
 
-  /// Returns true if the node's old disks must be erased before its new VM is created, because the
-  /// pool has no room for both.
   func erasesDisksFirst(for node: NodeName) -> Bool {
     inventory.request.erasesDisks(of: node) && hostsWithoutSpace.contains(inventory.placement[node])
   }
 
-  /// Returns the disks that a wipe erases on the node and the persistent volumes on them, for the
-  /// plan to list as lost. They go before the new VM is created if the pool is full. So do those of
-  /// a replacement that never joined, because an undo passes over them.
+  /// Returns the disks and persistent volumes that a wipe erases on the node. They go before the
+  /// new VM is created if the pool is full. So do those of a replacement that never joined, because
+  /// an undo passes over them.
   func losses(of nodeState: NodeState, beforeNewVM: Bool) -> [Loss] {
     let node = nodeState.node.name
     guard inventory.request.erasesDisks(of: node) else { return [] }
@@ -70,8 +67,7 @@ struct ErasurePlanner {
     return agents
   }
 
-  /// Returns the `erase-disks` step that ends a wipe, or no step if nothing is left to erase.
-  /// Before it erases the old disks of `masters`, that step checks the quorum again.
+  /// Returns the wipe's final `erase-disks` step, if any. It checks the quorum again for `masters`.
   func steps(
     _ nodeStates: [NodeState], requiring others: [PlannedStep], guarding masters: [NodeName] = []
   ) -> [PlannedStep] {
@@ -99,9 +95,8 @@ struct ErasurePlanner {
     nodeState.isReplaced ? nodeState.vm : nil
   }
 
-  /// Returns the node's disks that have no VM and that the wipe erases. Disks that were kept from
-  /// an earlier replacement of the VM are spared, because they may contain the only good copy of
-  /// the data.
+  /// Returns the kept disks that the wipe erases. Those from an earlier replacement of the VM are
+  /// spared, because they may contain the only good copy of the data.
   private func keptDisks(of nodeState: NodeState) -> [KeptDisk] {
     let disks = inventory.keptDisksByNode[nodeState.node.name, default: []]
     if nodeState.vm == nil, !disks.contains(where: \.isLeftByWipe) { return disks }
@@ -110,8 +105,6 @@ struct ErasurePlanner {
 }
 
 extension Loss {
-  /// This is true if this destructive effect of a plan erases a disk or data that is stored on a
-  /// disk.
   package var erasesDiskData: Bool {
     switch key.object {
     case .disk, .volume, .data: key.kind == .erase

@@ -1,14 +1,12 @@
 import ForgeModel
 import ForgeSupport
 
-/// This planner plans each hypervisor's network, pool and base image, and plans steps that record
-/// VM migrations made with `virsh migrate`.
+/// The planner for each hypervisor's network, pool and base image, and for recording migrations.
 struct HypervisorPlanner {
   let inventory: ClusterInventory
   let step: StepFactory
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// Returns the network, pool, autostart and base image steps for the hypervisors of these nodes.
   func sharedSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     let nodesByHypervisor = Dictionary(grouping: nodeStates.filter { $0.node.existing == nil }) {
       inventory.placement[$0.node.name]
@@ -19,8 +17,7 @@ struct HypervisorPlanner {
     }
   }
 
-  /// Returns the steps that create, start or change the cluster's network and storage pool on the
-  /// named hypervisor, if any are needed.
+  /// Returns the steps that create, start or change a hypervisor's network and pool.
   func infrastructureSteps(on name: String) -> [PlannedStep] {
     var steps: [PlannedStep] = []
     if let reason = networkReason(on: name) {
@@ -30,7 +27,6 @@ struct HypervisorPlanner {
     return steps
   }
 
-  /// Returns the reason to define or start the pool, or nil if the pool is active.
   func poolReason(on name: String) -> String? {
     guard let pool = inventory.pool(on: name) else {
       return "pool \(blueprint.identity.poolName) does not exist"
@@ -73,8 +69,6 @@ struct HypervisorPlanner {
     return steps
   }
 
-  /// Returns the reason to create, start or change the network, or nil if the network needs no
-  /// change.
   func networkReason(on name: String) -> String? {
     guard let wanted = blueprint.network else { return nil }
     let networks = inventory.hypervisors[name]?.networks ?? []

@@ -1,24 +1,20 @@
 import ForgeModel
 
-/// This describes the build of a prepared layer (a disk image with the prerequisites installed)
-/// that a node waits for before its VM is created.
+/// The build of a prepared layer that a node waits for before its VM is created.
 struct LayerBuild: Hashable {
-  /// The temporary VM that builds the prepared disk image runs in the place of this node's VM.
+  /// The node in whose place the temporary VM that builds the layer runs.
   var builder: NodeName
   var isStaged: Bool
-  /// This is the step that starts serving DC/OS's packages, or nil if the disk image's build does
-  /// not have to wait for them.
+  /// The step that starts serving DC/OS's packages, if the build has to wait for them.
   var serve: StepID?
-  /// This node builds the same disk image on another hypervisor. That build runs first, because the
+  /// The node that builds the same layer on another hypervisor. That build runs first, because the
   /// two hypervisors may share the pool's directory.
   var previous: NodeName?
 }
 
-/// This planner chooses which prepared layers (disk images with the prerequisites installed) a run
-/// builds, and which nodes wait for them.
+/// The planner that chooses which prepared layers a run builds, and which nodes wait for them.
 struct LayerPlanner {
-  /// This says whether, and after which step, the temporary VM that builds a preinstalled disk
-  /// image can download DC/OS's packages.
+  /// Whether, and after which step, the VM that builds a layer can download DC/OS's packages.
   enum Packages: Equatable {
     case unavailable, served
     case servedBy(StepID)
@@ -28,22 +24,16 @@ struct LayerPlanner {
   let packages: Packages
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// DC/OS's packages are unpacked into a prepared disk image only if the installer has at least
-  /// this many bytes. A smaller installer is faster to unpack on each node. DC/OS's own installers
-  /// have about 1 GB.
+  /// The smallest installer, in bytes, whose packages are unpacked into a layer. A smaller one is
+  /// faster to unpack on each node. DC/OS's own installers have about 1 GB.
   private static let minimumInstallerSizeForStaging: Int64 = 64 << 20
 
-  /// Decides which nodes wait for a layer (a disk image with DC/OS's prerequisites preinstalled),
-  /// and returns the node states with `layerBuild` set on those nodes.
+  /// Returns the node states with `layerBuild` set on the eligible nodes that wait for a layer.
   ///
-  /// Only the nodes for which `eligible` returns true may wait.
-  ///
-  /// - If `parallel.preparations` limits how many nodes are set up at once, and at least twice that
-  ///   many nodes need the same layer, they wait for the layer. A VM boots in a third of the time
-  ///   that setting it up takes.
-  /// - Otherwise only the node that builds the layer waits, for the benefit of later VMs. This
-  ///   applies to a wipe, and to a run that generates DC/OS, where an agent is idle until the
-  ///   quorum is verified.
+  /// If `parallel.preparations` is limited, and at least twice that many nodes need the same layer,
+  /// they wait for it: a VM boots in a third of the time that setting it up takes. Otherwise only
+  /// the node that builds the layer waits, for the benefit of later VMs. That applies to a wipe,
+  /// and to a run that generates DC/OS, where an agent is idle until the quorum is verified.
   ///
   /// No layer is built while another node has a builder VM left over from an interrupted run,
   /// because that VM may still be using the layer's disk.
@@ -76,9 +66,9 @@ struct LayerPlanner {
       }
       guard let builder = candidates.first?.name else { continue }
       let previous = lastBuilders.updateValue(builder, forKey: usable[0])
-      // Some nodes install their own prerequisites instead of waiting for the preinstalled disk
-      // image. They use the `parallel.preparations` capacity that would be idle while the VM that
-      // builds the image waits for DC/OS's packages and unpacks them.
+      // Some nodes install their own prerequisites instead of waiting for the layer. They use the
+      // `parallel.preparations` capacity that would be idle while the VM that builds the layer
+      // waits for DC/OS's packages and unpacks them.
       let idle = serve == nil ? 0 : (slots ?? 1) - 1
       let others = indices.filter { nodeStates[$0].node.name != builder }
       let independent = Set(isShared ? others.prefix(idle) : others[...])
@@ -101,8 +91,7 @@ struct LayerPlanner {
     if shouldStagePackages, case .servedBy(let step) = packages { step } else { nil }
   }
 
-  /// Nodes with equal values of this key share one disk image that has DC/OS's prerequisites
-  /// preinstalled.
+  /// The key of the nodes that share one layer.
   private struct Group: Hashable {
     let isBootstrap: Bool
     let disk: ByteCount

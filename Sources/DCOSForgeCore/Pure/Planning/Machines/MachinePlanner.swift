@@ -1,8 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner plans the steps that take a node from a missing or outdated VM to a VM that is
-/// reachable.
+/// The planner that takes a node from a missing or outdated VM to a reachable one.
 struct MachinePlanner {
   let inventory: ClusterInventory
   let masters: [NodeState]
@@ -30,14 +29,13 @@ struct MachinePlanner {
       steps.append(
         step(
           .machine, node.name, reason: reason,
-          // The disk image with preinstalled prerequisites is built even if the DC/OS configuration
-          // is rejected, because the image makes the next run faster.
+          // The layer is built even if the DC/OS configuration is rejected, because it makes the
+          // next run faster.
           requires: masterListChecks(before: nodeState) + [build?.serve].compactMap(\.self),
           after: build.map { [StepID(.preparedLayer, $0.builder)] } ?? []
         ).with(machineArguments(nodeState)))
-      // A master whose disk image already has the prerequisites may exceed the default limit on
-      // nodes being set up at once (`parallel.preparations`), because it only has to boot and the
-      // quorum needs every master.
+      // A master that starts from a prepared layer may exceed the default `parallel.preparations`,
+      // because it only has to boot and the quorum needs every master.
       steps[steps.count - 1].mayExceedPreparationLimit =
         blueprint.spec.parallel.preparations == nil && node.role == .master
         && (build != nil || inventory.hasLayer(for: node))
@@ -84,10 +82,9 @@ struct MachinePlanner {
     }
   }
 
-  /// Returns the `reachable` steps of the installed masters that must succeed before a master with
-  /// no VM and no disks is created. The list is empty if an installed master has already responded.
-  /// Only the `master_list` of an installed master distinguishes a lost master from a newly added
-  /// one, which could never join the ensemble.
+  /// Returns the `reachable` steps that must succeed before a master without VM or disks is
+  /// created. Only the `master_list` of an installed master distinguishes a lost master from a
+  /// newly added one, which could never join the ensemble.
   private func masterListChecks(before new: NodeState) -> [StepID] {
     guard new.node.role == .master, new.transition == .create, !new.reusesSystemDisk,
       inventory.replacement.nodes.isEmpty
@@ -117,8 +114,6 @@ struct MachinePlanner {
     return .newSystemDisk(metadata)
   }
 
-  /// Returns the reason to create, start or restart the node's VM, or nil if the VM needs no
-  /// `machine` step.
   private func machineReason(_ nodeState: NodeState) -> String? {
     switch nodeState.transition {
     case .create where nodeState.outcome == .newDataDisks: "blank disks replace the missing ones"
@@ -135,15 +130,11 @@ struct MachinePlanner {
     }
   }
 
-  /// Returns a suffix for the plan's explanation of why a VM is created, saying that its disk image
-  /// already has the prerequisites installed. The suffix is empty if the VM starts from the base
-  /// image.
   private func layerNote(_ node: NodeSpec) -> String {
     inventory.hasLayer(for: node) ? "; starts from a prepared layer" : ""
   }
 
-  /// Returns the node states with `layerBuild` set on each node that builds, or waits for, a shared
-  /// backing image with the prerequisites preinstalled.
+  /// Returns the states with `layerBuild` set on each node that builds or waits for a layer.
   func withLayers(_ nodeStates: [NodeState], _ packages: LayerPlanner.Packages) -> [NodeState] {
     LayerPlanner(inventory: inventory, packages: packages).assigningLayerBuilds(to: nodeStates) {
       $0.transition.createsVM && !$0.reusesSystemDisk && $0.node.canUsePreparedLayer
@@ -152,8 +143,7 @@ struct MachinePlanner {
     }
   }
 
-  /// Returns warnings about new or resized VMs that get too little memory or too few vCPUs for
-  /// DC/OS.
+  /// Returns warnings about new or resized VMs that are too small for DC/OS.
   func sizeWarnings(_ nodeStates: [NodeState]) -> [String] {
     let nodes = nodeStates.filter { nodeState in
       let isNewNode =

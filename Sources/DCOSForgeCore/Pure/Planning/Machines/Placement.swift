@@ -1,35 +1,31 @@
 package import ForgeModel
 
-/// A placement assigns each node's VM to a hypervisor. An existing VM stays where it is. New VMs
-/// are placed according to each hypervisor's total memory and the memory that is allocated to VMs
-/// there. Free memory is not considered, because it differs each time it is read.
+/// An assignment of each node's VM to a hypervisor. An existing VM stays where it is. New VMs are
+/// placed by each hypervisor's total memory and the memory allocated to VMs there. Free memory is
+/// not considered, because it differs each time it is read.
 package struct Placement: Hashable, Sendable {
-  /// This maps each node to the name of its hypervisor.
   package private(set) var hypervisors: [NodeName: String] = [:]
-  /// This explains, for each new VM, why its hypervisor was chosen. It is empty if the cluster has
-  /// only one hypervisor.
+  /// The reason for each new VM's hypervisor, or none if the cluster has only one.
   package private(set) var reasons: [NodeName: String] = [:]
-  /// The hypervisors are in the order of the cluster file.
+  /// The hypervisors, in the order of the cluster file.
   private var hosts: [Host]
-  /// This lists, for each hypervisor, the first of its agents in the order of the cluster file.
+  /// The first agent of each hypervisor, in the order of the cluster file.
   private var firstAgents: [NodeName] = []
-  /// This maps each agent to the next agent in the cluster file. An agent probes the address of the
-  /// next agent, to detect another machine that uses that address.
+  /// Each agent's successor in the cluster file, whose address it probes for another machine.
   package private(set) var nextAgents: [NodeName: NodeName] = [:]
 
-  /// This tracks the nodes that have been placed on one hypervisor. All memory values are in bytes.
+  /// The nodes placed on one hypervisor. All memory values are in bytes.
   private struct Host: Hashable, Sendable {
     let spec: HypervisorSpec
-    /// This is the memory, in bytes, that the cluster may use on the hypervisor.
+    /// The memory that the cluster may use.
     let room: Int64
     var masters = 0
     var publicAgents = 0
     var memory: Int64 = 0
     var agentMemory: Int64 = 0
 
-    /// Returns the host's sort key for the node; the host with the lowest key gets the node. Hosts
-    /// with enough memory come first. Masters and public agents then prefer the host with the
-    /// fewest nodes of their role. The lowest weighted share of used memory decides last.
+    /// Returns a sort key; the lowest gets the node. Enough memory counts first, then the fewest
+    /// masters or public agents for those roles, then the lowest weighted share of used memory.
     func rank(for node: NodeSpec) -> (Int, Int, Double) {
       let taken = memory + node.size.memory.bytes
       let limit = spec.allowsOvercommit ? spec.capacity?.bytes ?? .max : room
@@ -44,8 +40,7 @@ package struct Placement: Hashable, Sendable {
     }
   }
 
-  /// Returns each host's total memory, less the memory of the running domains that do not belong to
-  /// the cluster.
+  /// Returns each host's total memory, less that of the running domains outside the cluster.
   package static func room(
     for spec: ClusterSpec, on hosts: [String: HostFacts], _ domains: [DomainRecord]
   ) -> [String: ByteCount] {
@@ -59,9 +54,7 @@ package struct Placement: Hashable, Sendable {
     return room
   }
 
-  /// Assigns a hypervisor to each node of the cluster. The VMs in `fixedHypervisors` stay on the
-  /// hypervisors that it names. `room` gives the memory that domains outside the cluster leave on
-  /// each hypervisor.
+  /// Places each node. `room` is the memory that domains outside the cluster leave on each host.
   package init(_ spec: ClusterSpec, fixedHypervisors: [NodeName: String], room: [String: ByteCount])
   {
     hosts = spec.hypervisors.map {
@@ -89,8 +82,7 @@ package struct Placement: Hashable, Sendable {
     return peers.filter { $0.name != node.name }
   }
 
-  /// Returns the name of the node's hypervisor, which is empty if the cluster has a single unnamed
-  /// hypervisor.
+  /// Returns the name of the node's hypervisor, which is empty for a single unnamed one.
   package subscript(node: NodeName) -> String { hypervisors[node] ?? "" }
 
   private mutating func put(_ node: NodeSpec, on hypervisor: String) {
@@ -102,8 +94,7 @@ package struct Placement: Hashable, Sendable {
     if node.role == .publicAgent { hosts[index].publicAgents += 1 }
   }
 
-  /// Places the node on the best-ranked host that is allowed for it. A tie goes to the host that
-  /// comes first in the cluster file.
+  /// Places the node on its best allowed host. A tie goes to the first in the cluster file.
   private mutating func place(_ node: NodeSpec) {
     let allowed = hosts.indices.filter { index in
       node.hypervisor.map { $0 == hosts[index].spec.name } ?? !hosts[index].spec.isClosed
@@ -121,13 +112,11 @@ package struct Placement: Hashable, Sendable {
       }
   }
 
-  /// Returns the number of masters that are placed on the hypervisor.
   package func masters(on hypervisor: String) -> Int {
     hosts.first { $0.spec.name == hypervisor }?.masters ?? 0
   }
 
-  /// Returns a sentence that says whether the quorum and the agents survive the failure of one
-  /// host, or nil if the cluster has only one hypervisor.
+  /// Returns a sentence on whether the quorum and the agents survive the failure of one host.
   package func survival(of spec: ClusterSpec) -> String? {
     guard spec.hypervisors.count > 1 else { return nil }
     let masters = spec.nodes(.master).count

@@ -1,18 +1,15 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A prepared layer is a disk image with DC/OS's prerequisites installed, which replaces the base
-/// image as the backing file of new system disks.
+/// A disk image with DC/OS's prerequisites, which backs new system disks instead of the base image.
 ///
 /// It may also contain DC/OS's unpacked packages. It consists of two volumes in the cluster's pool:
 /// the disk, and an empty marker (the seal). The marker is created after the builder VM's identity
 /// has been erased from the disk and that VM has been removed. A disk without the marker is left
 /// over from an interrupted run, and is never used as a backing file.
 package struct PreparedLayer: Hashable, Sendable {
-  /// This is the prepared disk image, which is itself backed by the base image.
+  /// The layer's disk, which is itself backed by the base image.
   package var disk: VolumeDefinition
-  /// The existence of this empty volume records that the prepared disk image is complete and may be
-  /// used as a backing file.
   package var seal: VolumeDefinition
 
   private static let prefix = "prepared-"
@@ -25,14 +22,11 @@ package struct PreparedLayer: Hashable, Sendable {
     seal = VolumeDefinition(name: names[1], capacity: ByteCount(bytes: 0), format: .raw)
   }
 
-  /// Returns true if the pool's `volumes` contain both this prepared disk image and the empty
-  /// volume that marks it as complete.
   package func isSealed(among volumes: some Collection<String>) -> Bool {
     volumes.contains(disk.name) && volumes.contains(seal.name)
   }
 
-  /// Returns the definition of the VM that builds this prepared disk image. It differs from the
-  /// node's `domain` only in its system disk and metadata.
+  /// Returns the VM that builds the layer in the place of a node's `domain`.
   package func builder(inPlaceOf domain: DomainDefinition) -> DomainDefinition {
     var domain = domain
     domain.diskVolume = disk.name
@@ -40,20 +34,18 @@ package struct PreparedLayer: Hashable, Sendable {
     return domain
   }
 
-  /// Given either volume of a prepared disk image, returns the names of both: the disk, and the
-  /// empty volume that marks the disk as complete.
+  /// Returns the names of a layer's disk and seal, given either of them.
   package static func volumes(of volume: String) -> [String] {
     suffixes.map { String(volume.prefix { $0 != "." }) + $0 }
   }
 
-  /// Returns true if `volume` is part of a prepared disk image whose disk and completion marker are
-  /// both among the pool's `volumes`.
+  /// Returns whether `volume` belongs to a layer whose disk and seal are both among `volumes`.
   package static func isSealed(_ volume: String, among volumes: some Collection<String>) -> Bool {
     owns(volume) && Self.volumes(of: volume).allSatisfy(volumes.contains)
   }
 
-  /// Returns true if the volume has the name of a prepared disk image or of its completion marker,
-  /// even of one that was built for an earlier cluster file.
+  /// Returns whether a volume is named like a layer's disk or seal, even of an earlier cluster
+  /// file.
   package static func owns(_ volume: String) -> Bool {
     suffixes.contains { ending in
       guard volume.hasPrefix(prefix), volume.hasSuffix(ending) else { return false }
@@ -64,20 +56,17 @@ package struct PreparedLayer: Hashable, Sendable {
 }
 
 extension Blueprint {
-  /// This is true if VMs may start from prepared layers (disk images with the prerequisites
-  /// installed). It is false if the request disables them, or if one of the operator's scripts runs
-  /// before the prerequisites, because such a script may make changes that suit only one node.
+  /// Whether VMs may start from prepared layers. A script that runs before the prerequisites rules
+  /// them out, because it may make changes that suit only one node.
   var usesLayers: Bool {
     request.usesPreparedLayer
       && !wanted.spec.site.scripts.contains { $0.phase == .beforePrerequisites }
   }
 
-  /// Returns the disk image, with the prerequisites preinstalled, that can back this node's system
-  /// disk.
+  /// Returns the layer for a node's system disk, with DC/OS's unpacked packages if `staged`.
   ///
-  /// The image's name contains a digest of all its inputs, so any change to them selects a new
-  /// image. All nodes except the bootstrap node have the same prerequisites, and share an image. If
-  /// `staged` is true, the image also contains DC/OS's unpacked packages.
+  /// Its name contains a digest of all its inputs, so any change to them selects a new layer. All
+  /// nodes except the bootstrap node have the same prerequisites, and share a layer.
   ///
   /// The disk size is an input because cloud-init grows the file system to it. The login, resolvers
   /// and domain are inputs because they remain on the disk. DC/OS's configuration is not an input,
@@ -93,9 +82,8 @@ extension Blueprint {
     return PreparedLayer(key: Self.short(key), capacity: node.size.disk, over: baseVolume)
   }
 
-  /// Returns the prepared disk images that can back a node's system disk, in order of preference.
-  /// The bootstrap node can also use an agent's image, because an agent's prerequisites include
-  /// those of the bootstrap node.
+  /// Returns the layers that can back a node's system disk, best first. The bootstrap node can also
+  /// use an agent's layer, because an agent's prerequisites include its own.
   func layers(_ node: NodeSpec) -> [PreparedLayer] {
     var agent = node
     agent.role = .agent
@@ -103,8 +91,7 @@ extension Blueprint {
       + (spec.dcos.stagesPackages ? [layer(agent, staged: true)] : []) + [layer(agent)]
   }
 
-  /// Returns the node's system disk, backed by a complete prepared disk image if the pool's
-  /// `volumes` contain a suitable one, and otherwise by the base image.
+  /// Returns the node's system disk, backed by a suitable sealed layer or else the base image.
   package func diskVolume(_ node: NodeSpec, among volumes: some Collection<String>)
     -> VolumeDefinition
   {
@@ -120,23 +107,20 @@ extension Blueprint {
 }
 
 extension NodeSpec {
-  /// This is true if the node's system disk may be based on a disk image with the prerequisites
-  /// preinstalled. It is false for a node with data disks, because Docker would start before those
-  /// disks are mounted.
+  /// Whether a layer may back the system disk. With data disks it may not, because Docker would
+  /// start before they are mounted.
   var canUsePreparedLayer: Bool { size.dataDisks.isEmpty }
 }
 
-/// Describes a complete prepared disk image that no disk in its pool uses as a backing file. Only
-/// `disks delete` and `destroy` erase it.
+/// A sealed layer that backs no disk in its pool. Only `disks delete` and `destroy` erase it.
 package struct UnusedLayer: Hashable, Sendable {
   package let id: VolumeID
   package let volume: VolumeRecord
 }
 
 extension ClusterIdentity {
-  /// Returns the complete prepared disk images on the hypervisor that no disk uses as a backing
-  /// file. `found` must include the volumes' backing files, which are read when the hypervisor is
-  /// inspected for a removal.
+  /// Returns the hypervisor's unused layers. `found` must include the volumes' backing files, which
+  /// are read when the hypervisor is inspected for a removal.
   package func unusedLayers(on hypervisor: String, _ found: ObservedHypervisor) -> [UnusedLayer] {
     guard let pool = found.poolContents else { return [] }
     let usage = DiskUsage(

@@ -1,8 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner gives a node a new system disk for `wipe --keep-data-disks`. The node keeps its
-/// data disks, and its wipe counter is not incremented.
+/// The planner for `wipe --keep-data-disks`, which keeps a node's data disks and generation.
 struct ReimagePlanner {
   let request: Request
   let assessor: LossAssessor
@@ -44,8 +43,7 @@ struct ReimagePlanner {
 }
 
 extension VMMetadata {
-  /// This is true if the Mesos agent has not run since its checkpoint was saved, so the saved copy
-  /// is current.
+  /// Whether the Mesos agent has not run since its checkpoint was saved.
   var isCheckpointFinal: Bool {
     pending.contains(.recovery) && !pending.isDisjoint(with: [.reimage, .disks])
   }

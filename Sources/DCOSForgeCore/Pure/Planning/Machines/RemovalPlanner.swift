@@ -2,7 +2,7 @@ import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner takes wiped and retired nodes out of the cluster.
+/// The planner that takes wiped and retired nodes out of the cluster.
 struct RemovalPlanner {
   let inventory: ClusterInventory
   let nodes: [NodeName: ObservedCluster.Node]
@@ -82,8 +82,8 @@ struct RemovalPlanner {
     return (hasTasks ? [drain] : []) + [markGone.with(.markGone(former))]
   }
 
-  /// Returns true if the node leaves Mesos and the ensemble gracefully. With `wipe --force`, the
-  /// wiped nodes do not, but all other nodes still do.
+  /// Returns whether the node leaves Mesos and the ensemble gracefully, as all do that are not
+  /// wiped with `--force`.
   private func leavesGracefully(_ node: NodeSpec) -> Bool {
     !request.force || !inventory.replacement.nodes.contains(node.name)
   }
@@ -118,8 +118,7 @@ struct RemovalPlanner {
     return "VM is replaced; " + (erases ? "erases its disks first" : "its disks are erased last")
   }
 
-  /// These are the masters that may belong to a ZooKeeper ensemble and that the plan does not
-  /// recreate.
+  /// The masters that may belong to a ZooKeeper ensemble and that the plan does not recreate.
   private var remainingMasters: [NodeSpec] {
     spec.nodes(.master).filter { master in
       guard !inventory.transition(master).createsVM else { return false }
@@ -131,8 +130,7 @@ struct RemovalPlanner {
     }
   }
 
-  /// This is true if a Mesos master may be running, so that an agent can be drained. An unreachable
-  /// master counts as running.
+  /// Whether a Mesos master may be running, so that an agent can be drained.
   private var mayHaveRunningMaster: Bool {
     // A plain `wipe` starts no master.
     guard !rebuildsMasters, request.extent.lastStage > .machines || inventory.hasRunningQuorum()
@@ -161,8 +159,7 @@ struct RemovalPlanner {
     ]
   }
 
-  /// Returns the `retire` steps that drain and remove the nodes that are no longer in the cluster
-  /// file. They run after all steps in `everything`.
+  /// Returns the `retire` steps for the nodes that were removed from the cluster file.
   func retirementSteps(requiring everything: [StepID]) -> [PlannedStep] {
     guard request.extent.uninspected(of: spec).isEmpty, request.command.canRunStep(.retire) else {
       return []

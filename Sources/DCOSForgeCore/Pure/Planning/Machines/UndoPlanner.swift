@@ -1,8 +1,8 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Plans the first half of `wipe --undo`, which removes the VMs that the wipe created. The second
-/// half is an ordinary `up`, which returns these nodes to their old disks.
+/// The planner for the first half of `wipe --undo`, which removes the VMs that the wipe created.
+/// The second half is an ordinary `up`, which returns these nodes to their old disks.
 struct UndoPlanner {
   let review: UndoReview
   let step: StepFactory
@@ -116,7 +116,6 @@ struct UndoPlanner {
 }
 
 extension Plan {
-  /// Returns the warning for one of ``goneAgents``.
   package static func warning(ofGoneAgent node: NodeName) -> String {
     "\(node) was marked gone, so Mesos will refuse it; save the files of its volumes with "
       + "\(dcosforge: ["cp", "-r", "\(node):/var/lib/mesos/slave/volumes", "DIRECTORY"]), "

@@ -1,8 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// Decides where `wipe --undo` returns a node to, and whether that would do harm. The command and
-/// all advice to run it ask this type, so that no advised undo is refused.
+/// A review of where `wipe --undo` returns a node to, and whether that would do harm. The command
+/// and all advice to run it ask this type, so that no advised undo is refused.
 struct UndoReview {
   enum Target {
     /// The VM that the wipe has not removed yet.
@@ -67,7 +67,7 @@ struct UndoReview {
     return observed.hasNeverJoined(vm.metadata) ? nil : vm
   }
 
-  /// Returns the reason why returning the node would do harm, or nil if there is none.
+  /// Returns a refusal if returning the node would do harm.
   func refusal(of node: NodeName, force: Bool) -> ForgeError? {
     guard case .disk(let disk)? = targets[node] else { return nil }
     if let refusal = resizeRefusal(of: disk) { return refusal }

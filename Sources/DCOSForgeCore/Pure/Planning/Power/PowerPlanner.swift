@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// This planner creates the plans that only start, stop or restart VMs.
+/// The planner for runs that only start, stop or restart VMs.
 struct PowerPlanner {
   let inventory: ClusterInventory
   let observed: ObservedCluster
@@ -62,8 +62,7 @@ struct PowerPlanner {
     return powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
   }
 
-  /// Returns a plan that starts every stopped VM that can start, and waits only until it accepts an
-  /// SSH login.
+  /// Returns a plan that starts every stopped VM that can start, and waits only for its SSH login.
   func startPlan() -> Plan {
     let stopped = vms.filter { $0.transition != .keep && startRefusal($0) == nil }
     // Agents are not reactivated here, because that needs a Mesos leader.
@@ -84,8 +83,8 @@ struct PowerPlanner {
       .flatMap(HypervisorPlanner(inventory: inventory, step: step).infrastructureSteps)
   }
 
-  /// These are the planning states of the nodes that are VMs, reduced so that each VM is either
-  /// left as it is or started. Other differences from the cluster file are ignored.
+  /// The VMs' states, with each either kept or started, whatever else differs from the cluster
+  /// file.
   private var vms: [NodeState] {
     nodeStates.filter { $0.node.existing == nil }.map { nodeState in
       var nodeState = nodeState
@@ -181,8 +180,7 @@ struct PowerPlanner {
 }
 
 extension ObservedCluster {
-  /// Returns an error that names the nodes selected for `stop`, `start` or `restart` whose VM is on
-  /// no reachable hypervisor, or nil if there are none.
+  /// Returns an error that names the selected nodes whose VM is on no reachable hypervisor.
   func unlocatedError(of blueprint: Blueprint) -> ForgeError? {
     guard case .power(let action, let nodes) = blueprint.request.action else { return nil }
     let names = nodes.filter(Set(unlocatedNodes(of: blueprint.spec).map(\.name)).contains)

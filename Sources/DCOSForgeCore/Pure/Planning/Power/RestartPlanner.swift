@@ -10,8 +10,7 @@ struct RestartPlanner {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// Returns a step that waits for each resized node that has not yet been seen back in the
-  /// cluster. No other node restarts until that node is back.
+  /// Returns a wait for each resized node that is not back yet. No other restarts until it is.
   func rejoinSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     guard nodeStates.contains(where: \.needsRollingRestart) else { return [] }
     return nodeStates.filter {
@@ -20,8 +19,7 @@ struct RestartPlanner {
     }.map { step(.rejoin, $0.node.name, reason: "not seen back since it was resized") }
   }
 
-  /// Returns the steps that restart the bootstrap node, then one master at a time with the leader
-  /// last, then the agents in batches.
+  /// Returns the restarts: the bootstrap node, one master at a time, then the agents in batches.
   func steps(_ nodeStates: [NodeState], after others: [StepID]) -> [PlannedStep] {
     let rolling = Dictionary(
       uniqueKeysWithValues: nodeStates.filter(\.needsRollingRestart).map { ($0.node.name, $0) })
@@ -43,8 +41,7 @@ struct RestartPlanner {
       + spec.batched(agents).map { restart($0, after: $1.isEmpty ? oneAtATime.suffix(1) : $1) }
   }
 
-  /// Lists the masters in the order in which they are restarted, with the leader last if it is
-  /// known.
+  /// The masters in the order of their restarts, with the leader last if it is known.
   var orderedMasters: [NodeSpec] {
     masterOrder.isEmpty ? spec.nodes(.master) : masterOrder.compactMap(spec.node)
   }

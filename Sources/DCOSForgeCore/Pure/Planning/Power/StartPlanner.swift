@@ -2,13 +2,12 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// This planner starts the VMs of nodes that are already installed.
+/// The planner that starts the VMs of nodes that are already installed.
 struct StartPlanner {
   let blueprint: Blueprint
   let step: StepFactory
 
-  /// Returns the steps that start an installed node's VM, wait until it is reachable, and finish
-  /// any pending work on it.
+  /// Returns the steps that start a node's VM, wait for it, and finish any pending work on it.
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
     let isUnreachable = nodeState.observation != .notRunning
@@ -49,8 +48,7 @@ struct StartPlanner {
       .joined(separator: "; ")
   }
 
-  /// Returns the steps that must run once the node is reachable: setting up new or resized disks,
-  /// correcting the clock after a pause, and reactivating a drained agent.
+  /// Returns the steps that set up disks, correct the clock after a pause, and reactivate an agent.
   func stepsAfterBoot(_ nodeState: NodeState) -> [PlannedStep] {
     let node = nodeState.node
     let transition = nodeState.transition
@@ -91,8 +89,8 @@ struct StartPlanner {
 }
 
 extension Blueprint {
-  /// Describes how a node that was assumed to have DC/OS installed differs from the cluster file,
-  /// or returns nil if it matches.
+  /// Describes how a node that was assumed to be installed differs from the cluster file, if at
+  /// all.
   package func difference(on node: NodeSpec, _ reported: FactsReport) -> String? {
     let observed = ObservedCluster(hypervisors: [:], nodes: [node.name: .facts(reported)])
     guard case .facts(let facts)? = observed.translated(for: self).nodes[node.name] else {

@@ -1,24 +1,20 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This describes a cluster in which too few masters have their data to form a quorum, or in which
-/// the replacement of the lost masters is unfinished.
+/// A cluster in which too few masters have data for a quorum, or whose rebuild is unfinished.
 struct LostMajority: Sendable {
   var lost: [NodeName]
   var survivors: [NodeName]
-  /// This is true once the surviving master's data has been copied to all masters. Some masters may
-  /// have run with that data since.
+  /// Whether the survivor's data has been copied to all masters. Some may have run with it since.
   var isCommitted: Bool
-  /// These lost masters may still have their disks in a pool that cannot be listed yet.
+  /// The lost masters that may still have their disks in a pool that cannot be listed yet.
   var unlisted: Set<NodeName>
-  /// This is true if the replacement of the lost masters is called off, because their disks
-  /// reappeared when it had only stopped services.
+  /// Whether the rebuild is called off, because the disks reappeared when it had only stopped
+  /// services.
   var isAbandoned = false
-  /// The operator must try this remedy before dcosforge replaces the lost masters, because their
-  /// data may still exist. It is nil if there is no such remedy.
+  /// The remedy to try before the lost masters are replaced, because their data may still exist.
   var remedyBeforeRebuild: Remedy?
-  /// This is true if a lost master still has its VM or another disk, so its missing disk may be
-  /// only temporarily unavailable.
+  /// Whether a lost master still has its VM or another disk, so its missing disk may return.
   var disksMayReturn = false
 
   var summary: String {
@@ -33,8 +29,7 @@ struct LostMajority: Sendable {
   }
 }
 
-/// Counts the masters that still have the cluster's data, to detect that a majority of them has
-/// lost it.
+/// A count of the masters that still have the cluster's data, to detect a lost majority.
 struct MasterCensus {
   let inventory: ClusterInventory
   let masters: [NodeState]
@@ -43,9 +38,9 @@ struct MasterCensus {
 
   private enum DataState {
     case data, nothing
-    /// The master does not respond, and has never passed dcosforge's quorum check.
+    /// A master that does not respond, and has never passed the quorum check.
     case unknown
-    /// DC/OS is installed on the master, but nothing shows that the master has joined the ensemble.
+    /// A master that has DC/OS, but no sign of having joined the ensemble.
     case unjoined
   }
 
@@ -120,9 +115,9 @@ struct MasterCensus {
       && master.vm?.metadata.pending.contains(.uninstalled) == false
   }
 
-  /// Returns true if the masters once formed a quorum, and false during the first installation.
-  /// Existing machines have no metadata that records a quorum. An installed agent is evidence too,
-  /// because agents are installed only after the quorum is verified.
+  /// Returns whether the masters once formed a quorum. Existing machines have no metadata that
+  /// records one. An installed agent is evidence too, because agents are installed only after the
+  /// quorum is verified.
   private func hadQuorum(_ survivors: [NodeState], with lost: [NodeState]) -> Bool {
     let hasKeptDisk = survivors.contains {
       $0.reusesSystemDisk || $0.vm?.metadata.awaitsQuorumVerification == false
@@ -137,9 +132,8 @@ struct MasterCensus {
       }
   }
 
-  /// Returns true if the masters lost their data by accident, and false if the operator wiped them.
-  /// A deliberate wipe is recognizable because it increments the node's wipe counter, and leaves a
-  /// master without a VM only briefly.
+  /// Returns whether the masters lost their data by accident, rather than by a wipe. A wipe
+  /// increments the node's generation, and leaves a master without a VM only briefly.
   private func wereLostByAccident(_ masters: [NodeState]) -> Bool {
     masters.contains { master in
       let node = master.node

@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This type finds the problems of VMs, networks and pools that `repair` lists.
+/// A search for the problems of VMs, networks and pools that `repair` lists.
 struct ProblemFinder {
   let inventory: ClusterInventory
   let nodeStates: [NodeState]
@@ -19,8 +19,7 @@ struct ProblemFinder {
       + mergingDetachedVMs(nodeStates.flatMap { nodeProblems($0, addresses) })
   }
 
-  /// Merges the problems of VMs that are detached from the bridge into one network problem, because
-  /// the VMs lose their bridge together.
+  /// Merges the problems of detached VMs into one, because the VMs lose their bridge together.
   private func mergingDetachedVMs(_ problems: [Problem]) -> [Problem] {
     let detached = problems.filter { $0.kind == .network }.compactMap(\.node)
     guard !detached.isEmpty else { return problems }

@@ -2,20 +2,18 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
-/// This planner rebuilds the masters after a majority of them have lost their data. Empty masters
-/// that form a quorum would overwrite the ZooKeeper data of the survivors. `repair` therefore
-/// restores a survivor's data on all masters before any of them starts.
+/// The planner that rebuilds the masters after a majority of them have lost their data. Empty
+/// masters that form a quorum would overwrite the ZooKeeper data of the survivors. `repair`
+/// therefore restores a survivor's data on all masters before any of them starts.
 struct RebuildPlanner {
   let spec: ClusterSpec
   let request: Request
   let lostMajority: LostMajority?
-  /// These persistent volumes are lost when the masters are rebuilt from the surviving master's
-  /// data, because that master has no record of them.
+  /// The persistent volumes that the rebuild loses, because the survivor has no record of them.
   let doomed: AgentSurvey
   let step: StepFactory
 
-  /// This describes the loss of a majority of the masters if the current command recovers from it,
-  /// and is nil otherwise. Both `repair` and a wipe of a lost master perform that recovery.
+  /// The lost majority, if the command recovers from it, as `repair` and a lost master's wipe do.
   var rebuild: LostMajority? {
     guard let loss = lostMajority, loss.unlisted.isEmpty, loss.remedyBeforeRebuild == nil,
       !loss.disksMayReturn
@@ -57,9 +55,8 @@ struct RebuildPlanner {
     return rebuild == nil ? [] : [Problem(kind, seen: seen, .rebuild)]
   }
 
-  /// These warnings tell the operator what cannot be recovered when the masters are rebuilt after a
-  /// majority of them lost their data. Without a restore, a new Marathon has a new framework ID,
-  /// and ignores the volumes of any other framework (`OfferMatcherReconciler.scala`).
+  /// The warnings about what a rebuild cannot recover. Without a restore, a new Marathon has a new
+  /// framework ID, and ignores the volumes of any other framework (`OfferMatcherReconciler.scala`).
   var warnings: [String] {
     guard let loss = rebuild, !loss.isAbandoned else { return [] }
     guard !loss.survivors.isEmpty else {
@@ -109,9 +106,9 @@ struct RebuildPlanner {
       }
   }
 
-  /// Makes the step that saves a surviving master's data wait until DC/OS is installed on each such
-  /// master that gets a new system disk. Saving the data needs DC/OS's programs. That master cannot
-  /// form a quorum in the meantime, because the other masters are fenced before they are installed.
+  /// Makes `save-survivor` wait for the installation of each survivor that gets a new system disk.
+  /// Saving the data needs DC/OS's programs. That master cannot form a quorum in the meantime,
+  /// because the other masters are fenced before they are installed.
   func installingSurvivorsFirst(_ steps: [PlannedStep]) -> [PlannedStep] {
     let survivors = rebuild?.survivors.map { StepID(.installMaster, $0) } ?? []
     let installs = steps.map(\.id).filter(survivors.contains)

@@ -1,6 +1,6 @@
 import ForgeModel
 
-/// This planner creates the plan for the problems that are repaired inside running nodes.
+/// The planner for the problems that are repaired inside running nodes.
 struct RepairPlanner {
   let spec: ClusterSpec
   let step: StepFactory

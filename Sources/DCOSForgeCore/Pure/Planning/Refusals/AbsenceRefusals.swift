@@ -2,8 +2,7 @@ package import ForgeModel
 import ForgeSupport
 
 extension Blueprint {
-  /// Returns a refusal if the pool contains none of the system disks of the hypervisor's VMs, which
-  /// suggests that its file system is not mounted.
+  /// Returns a refusal if the pool has none of the VMs' system disks, and so seems unmounted.
   package func emptyPoolRefusal(_ contents: PoolContents, _ domains: [DomainRecord]) -> ForgeError?
   {
     let expected = identity.owned(among: domains).filter { record, metadata in
@@ -36,8 +35,7 @@ extension Blueprint {
       disposition: .final)
   }
 
-  /// Returns the volumes that a node without a VM has left behind, or nil if its system disk is not
-  /// among `names`.
+  /// Returns the volumes that a node without a VM has left, or nil if its system disk is gone.
   package func keptVolumes(of node: NodeSpec, among names: Set<String>) -> MachineVolumes? {
     let current = volumes(node)
     let plain = volumes(node, format: .plain)
@@ -51,14 +49,14 @@ extension Blueprint {
   }
 }
 
-/// These checks refuse a plan that would recreate or drop a VM, disk or device only because it is
+/// The refusals of a plan that would recreate or drop a VM, disk or device only because it is
 /// missing from the state directory, the VM's metadata, or libvirt's definitions or listings.
 struct AbsenceRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// Returns a refusal if the node's generation (its wipe counter) is higher in the state directory
-  /// than in its VM's metadata, although that metadata records no wipe.
+  /// Returns a refusal if the state directory has a later generation than a VM that records no
+  /// wipe.
   func unrecordedWipeRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     let generation = blueprint.generation(nodeState.node)
@@ -76,9 +74,8 @@ struct AbsenceRefusals {
       next: [.run("adopt", to: "keep the VM"), .wipe(node.name.description)])
   }
 
-  /// Returns a refusal if a former VM of the node left disks with a higher generation (wipe
-  /// counter) than the state directory knows. This happens when the node was wiped from another
-  /// state directory.
+  /// Returns a refusal if kept disks have a later generation than the state directory knows, as
+  /// after a wipe from another state directory.
   func laterGenerationRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let generation = blueprint.generation(nodeState.node)
@@ -95,8 +92,7 @@ struct AbsenceRefusals {
       next: [.run("adopt", to: "keep them"), .wipe(name.description)])
   }
 
-  /// Returns a refusal if the node's address responds although no hypervisor in the cluster file
-  /// runs its VM.
+  /// Returns a refusal if the node responds although no hypervisor in the cluster file runs its VM.
   func runningElsewhereRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     guard nodeState.respondsWithoutVM else { return nil }
@@ -118,8 +114,7 @@ struct AbsenceRefusals {
       ])
   }
 
-  /// Returns a refusal if a restart would drop a device that is attached to the running VM but is
-  /// not in its persistent definition.
+  /// Returns a refusal if a restart would drop a device that only the running VM has.
   func transientDeviceRefusal(_ nodeState: NodeState) -> ForgeError? {
     guard inventory.blueprint.appliesResizes, case .restart = nodeState.transition,
       let record = nodeState.vm?.record,

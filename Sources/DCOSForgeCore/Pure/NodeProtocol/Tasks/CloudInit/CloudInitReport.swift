@@ -3,8 +3,7 @@ import ForgeSupport
 import FoundationEssentials
 
 extension NodeScript {
-  /// This script waits on a node for cloud-init to finish. It gives up after an hour, which is
-  /// longer than the caller's own timeout.
+  /// A script that waits for cloud-init for up to an hour, longer than the caller's timeout.
   static var awaitCloudInit: NodeScript {
     NodeScript(
       [("cloud_init_limit", .text("3600"))],
@@ -19,16 +18,15 @@ extension NodeScript {
 /// login, host name and disk size. The SSH connection that delivered this report already verifies
 /// the first three.
 package struct CloudInitReport: Sendable {
-  /// These describe cloud-init failures that did not harm the node.
+  /// The failures of cloud-init that did not harm the node.
   package private(set) var warnings: [String] = []
 
-  /// The `cloudInit` JSON record that a node prints after waiting for cloud-init. Its state is
-  /// `done`, or `absent` or `disabled` on a node where cloud-init does not run.
+  /// The outcome of cloud-init: `done`, or `absent` or `disabled` where it does not run.
   private struct Record: Codable, Hashable {
     static let kind = "cloudInit"
 
     var state: String
-    /// `result` and `status` are the contents of cloud-init's `result.json` and `status.json`.
+    /// The contents of cloud-init's `result.json` and `status.json`.
     var result: String?
     var status: String?
     var hostname: String?
@@ -39,13 +37,12 @@ package struct CloudInitReport: Sendable {
   /// cloudinit/cmd/main.py.
   private struct File<Content: Decodable>: Decodable { var v1: Content }
 
-  /// The errors that cloud-init lists in its `result.json`, or for one boot stage in its
-  /// `status.json`. Decoding never fails, because `status.json` also has values that are not
-  /// objects next to the stages.
+  /// The errors in `result.json`, or those of one boot stage in `status.json`. Decoding never
+  /// fails, because `status.json` also has values that are not objects next to the stages.
   private struct Problems: Decodable {
     var errors: [String] = []
-    /// These are cloud-init's recoverable errors, keyed by log level. Since cloud-init 23.4, they
-    /// make `cloud-init status` exit with 2.
+    /// The recoverable errors by log level. Since cloud-init 23.4, they make `cloud-init status`
+    /// exit with 2.
     var recoverable: [String: [String]] = [:]
 
     enum CodingKeys: String, CodingKey {
@@ -144,7 +141,7 @@ package struct CloudInitReport: Sendable {
       .shortened(to: 200)
   }
 
-  /// This is the output that the node script would print after cloud-init succeeded.
+  /// The node script's output after cloud-init succeeded.
   package static var text: String {
     NodeReport.line(Record.kind, Record(state: "done")) + NodeReport.end
   }

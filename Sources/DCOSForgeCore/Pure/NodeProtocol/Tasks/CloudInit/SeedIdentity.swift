@@ -4,13 +4,12 @@ package import ForgeModel
 package struct SeedIdentity: Hashable, Sendable {
   package let address: IPv4Address
   package let mac: String
-  /// The raw public host key has 32 bytes.
+  /// The raw public host key, 32 bytes long.
   package let hostKey: [UInt8]
   package let userPublicLine: String
 
-  /// Extracts the identity from a seed image's bytes, and returns nil unless ``CloudInit``
-  /// generated the image's files. The image can be searched as plain bytes, because ISO 9660 stores
-  /// each file contiguously and uncompressed.
+  /// Reads a seed image, or returns nil unless ``CloudInit`` generated its files. A plain search
+  /// works because ISO 9660 stores each file contiguously and uncompressed.
   package init?(image: [UInt8]) {
     let tokens = image.split(separator: UInt8(ascii: "\""), omittingEmptySubsequences: false)
     func string(after key: String) -> String? {

@@ -1,7 +1,6 @@
 import ForgeSupport
 
-/// The diagnostic information that ``NodeTask/collectEvidence(_:)`` collected, with one part per
-/// command.
+/// The diagnostic information from ``NodeTask/collectEvidence(_:)``, one part per command.
 package struct EvidenceReport: Sendable {
   private struct Record: Codable, Hashable {
     static let kind = "part"
@@ -12,28 +11,23 @@ package struct EvidenceReport: Sendable {
   }
 
   package struct Part: Hashable, Sendable {
-    /// This names the output of one diagnostic command, using only lowercase letters, digits and
-    /// hyphens.
+    /// A name of only lowercase letters, digits and hyphens.
     package var name: String
-    /// This is the output of one diagnostic command on the node, and is empty if that command could
-    /// not be run.
+    /// The command's output, which is empty if it could not be run.
     package var text: String
-    /// This explains why the diagnostic command's output is incomplete, and is nil if it is
-    /// complete.
+    /// The reason why the output is incomplete, if it is.
     package var fault: String?
   }
 
-  /// At most this many diagnostic command results are accepted from a node, which normally sends
-  /// about 35.
+  /// The most parts accepted from a node, which normally sends about 35.
   private static let partLimit = 100
 
-  /// These are the results of the diagnostic commands, in the order in which they ran on the node.
+  /// The results, in the order in which the commands ran.
   package let parts: [Part]
-  /// This is true if the script that collects a node's diagnostic data ran to completion.
+  /// Whether the script ran to its end.
   package let isComplete: Bool
 
-  /// Parses the output of the script that collects a node's diagnostic data, even if it is
-  /// truncated.
+  /// Parses the script's output, even if it is truncated.
   package init(_ output: String) {
     let report = NodeReport(reading: output)
     parts = report.records(Record.kind, as: Record.self)
@@ -41,8 +35,7 @@ package struct EvidenceReport: Sendable {
     isComplete = output.hasSuffix(NodeReport.end)
   }
 
-  /// Returns the output that the script that collects a node's diagnostic data would print for
-  /// these command results.
+  /// Returns the output that the script would print for these results.
   package static func text(_ parts: [(name: String, text: String, status: Int)]) -> String {
     parts.map { part in
       NodeReport.line(
@@ -57,8 +50,7 @@ package struct EvidenceReport: Sendable {
       }
   }
 
-  /// Splits the text collected for one diagnostic command into its output and its exit status,
-  /// which follows the last ASCII record separator.
+  /// Splits off the exit status, which follows the last ASCII record separator.
   private static func part(_ record: Record) -> Part {
     guard record.fault == nil else {
       return Part(name: record.name, text: record.text, fault: record.fault)

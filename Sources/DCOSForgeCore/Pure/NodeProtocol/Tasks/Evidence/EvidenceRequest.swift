@@ -5,9 +5,9 @@ package struct EvidenceRequest: Hashable, Sendable {
   package var version: DCOSVersion
   package var address: IPv4Address
 
-  /// A node may spend this many seconds collecting diagnostic information.
+  /// The time that a node may spend collecting diagnostic information.
   package static let seconds = 30
-  /// Only this many bytes at the end of each diagnostic command's output are kept.
+  /// The number of bytes kept from the end of each command's output.
   package static let byteLimit = 1 << 18
 
   package init(role: NodeRole, version: DCOSVersion, address: IPv4Address) {

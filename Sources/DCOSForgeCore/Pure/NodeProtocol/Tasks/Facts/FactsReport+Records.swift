@@ -5,7 +5,7 @@ extension FactsReport {
     static let kind = "node"
 
     var hostname: String
-    /// This lists the configuration inputs that DC/OS was installed from.
+    /// The configuration inputs that DC/OS was installed from.
     var installed: String
   }
 
@@ -40,17 +40,14 @@ extension FactsReport {
     var served: String
   }
 
-  /// A master's active DC/OS version, and the time since which it can take part in leader
-  /// elections.
+  /// A master's active DC/OS version, and since when it can take part in leader elections.
   package struct MasterRecord: Codable, Hashable, Sendable {
     static let kind = "master"
 
-    /// This is the DC/OS version that is active on the master.
     package var release: String
-    /// The master's current DC/OS version became active at this time, in seconds since 1970.
+    /// The time at which the version became active.
     @InRange<NodeNumbers.EpochSeconds> package var activated: Int64
-    /// All services that elect a leader have been running since this time, in seconds since 1970.
-    /// It is 0 while any of them is not running.
+    /// The time since which all services that elect a leader have run, or 0 while one does not.
     @InRange<NodeNumbers.EpochSeconds> package var electing: Int64
 
     package init(release: String, activated: Int64, electing: Int64) {
@@ -60,22 +57,20 @@ extension FactsReport {
     }
   }
 
-  /// The identity of a machine that dcosforge did not create, and what runs on it before DC/OS is
-  /// installed.
+  /// The identity of a machine that dcosforge did not create, and what runs on it before DC/OS.
   package struct MachineRecord: Codable, Hashable, Sendable {
     static let kind = "machine"
 
-    /// This is the content of `/etc/machine-id`.
+    /// The content of `/etc/machine-id`.
     package var id: String
-    /// This names the cluster and node to which `adopt` assigned this machine, and is empty before
-    /// adoption.
+    /// The cluster and node to which `adopt` assigned the machine, or empty before adoption.
     package var claim: String
-    /// This lists the names of the running containers, one per line.
+    /// The names of the running containers, one per line.
     package var containers = ""
-    /// This is the output of `ss -lntup`.
+    /// The output of `ss -lntup`.
     package var sockets = ""
-    /// `isEnterprise` is true if the machine has DC/OS Enterprise. `provider` names the cloud
-    /// provider whose template created the machine, and is empty on premises.
+    /// Whether the machine has DC/OS Enterprise. `provider` is the cloud provider whose template
+    /// created the machine, and is empty on premises.
     package var isEnterprise: Bool?
     package var provider: String?
 
@@ -85,12 +80,9 @@ extension FactsReport {
     }
   }
 
-  /// This label marks the line about the DC/OS installation in the output of the script that
-  /// collects a node's facts.
+  /// The kind of the record about the DC/OS installation.
   private static let installation = "dcos"
 
-  /// Parses the output of ``NodeTask/facts(_:)``. Throws a `step` error if the script failed, or if
-  /// its output is truncated or lacks a required record.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the node's facts"
     let name = node.description
@@ -120,7 +112,7 @@ extension FactsReport {
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
 
-  /// Returns the output that the script that collects a node's facts would print for these facts.
+  /// Returns the output that a node would print for these facts.
   package static func text(_ facts: Self) -> String {
     var installation: InstallationRecord =
       switch facts.dcos {
@@ -158,8 +150,6 @@ extension FactsReport {
 }
 
 extension InstallationRecord {
-  /// Returns the state of the node's DC/OS installation. A finished installation without exactly
-  /// one role counts as broken.
   func state(on node: String) throws(ForgeError) -> DCOSState {
     switch state {
     case "absent": return .absent

@@ -1,21 +1,16 @@
 package import ForgeModel
 
-/// The desired settings that a node is compared with when dcosforge inspects it without changing
-/// it.
+/// The desired settings that a read-only inspection compares a node with.
 package struct FactsRequest: Hashable, Sendable {
   package var role: NodeRole
-  /// This selects the DC/OS prerequisites that are checked on the node, without being fixed.
+  /// The prerequisites to check, without fixing them.
   package var preparation: Preparation
-  /// The node's time service is compared with these settings.
   package var time: TimeSettings
-  /// The bootstrap node's nginx container is compared with these settings, which are nil for other
-  /// nodes.
+  /// The settings of the bootstrap node's nginx container, or nil for other nodes.
   package var serving: NginxSettings?
-  /// If true, the node is a machine that dcosforge did not create, and it also reports its identity
-  /// and what else runs on it.
+  /// Whether the node is an existing machine, which also reports its identity and what it runs.
   package var isExisting: Bool
-  /// This is the login account of a VM. If it is set, the node also reports its authorized keys and
-  /// resolvers.
+  /// A VM's login account. If it is set, the node also reports its keys and resolvers.
   package var account: String?
 
   package init(

@@ -3,40 +3,35 @@ package import ForgeModel
 /// The result of a node's test download from the bootstrap URL.
 package struct FetchReport: Hashable, Sendable {
   package var installerBytes: Int64
-  /// The bootstrap ID is the content of `bootstrap.latest`.
+  /// The content of `bootstrap.latest`.
   package var bootstrapID: String
-  /// This is the size of the bootstrap archive, or nil if the server did not report it.
+  /// The size of the bootstrap archive, if the server reported it.
   package var archiveBytes: Int64?
-  /// The speed is measured by downloading the start of the bootstrap archive.
+  /// The speed of downloading the start of the bootstrap archive.
   package var bytesPerSecond: Double
 
-  /// dcos-download aborts a transfer that is slower than this many bytes per second.
+  /// The speed below which dcos-download aborts a transfer.
   package static let minimumBytesPerSecond = 100_000.0
 
-  /// The result of requesting one file from the bootstrap URL, as a node reports it in a JSON line
-  /// of kind `served`.
+  /// The result of requesting one file from the bootstrap URL.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "served"
 
-    /// This says what was requested: `script` (`dcos_install.sh`), `latest` (`bootstrap.latest`),
-    /// `archive` (only the bootstrap archive's HTTP headers) or `sample` (the start of that
-    /// archive).
+    /// What was requested: `script` (`dcos_install.sh`), `latest` (`bootstrap.latest`), `archive`
+    /// (the bootstrap archive's HTTP headers) or `sample` (the start of that archive).
     package var name: String
-    /// The path is relative to the bootstrap URL.
+    /// The path, relative to the bootstrap URL.
     package var path: String
     @InRange<NodeNumbers.Size> package var bytes: Int64
-    /// This is the exit status of `curl`.
+    /// The exit status of `curl`.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     @InRange<NodeNumbers.HTTPStatus> package var http: Int
     @InRange<NodeNumbers.Seconds> package var seconds: Double
-    /// This is the response body when `bootstrap.latest` was requested, and the HTTP headers when
-    /// the bootstrap archive's headers were requested.
+    /// The response body for `latest`, and the HTTP headers for `archive`.
     package var text: String
-    /// This is the error message from `curl`.
     package var error: String
     package var url: String
 
-    /// Creates the result of one download, which by default is a success with HTTP status 200.
     package init(
       name: String, path: String, bytes: Int64, status: Int = 0, http: Int = 200,
       seconds: Double = 0.01, text: String = "", error: String = "", url: String = ""
@@ -57,20 +52,18 @@ package struct FetchReport: Hashable, Sendable {
     }
   }
 
-  /// The bootstrap URLs that are hardcoded in `dcos_install.sh`, as a node reports them in a JSON
-  /// line of kind `burnt`.
+  /// The bootstrap URLs that are hardcoded in `dcos_install.sh`.
   package struct URLsRecord: Codable, Hashable, Sendable {
     static let kind = "burnt"
 
-    /// This text has one URL per line, and each URL includes the bootstrap archive's file name.
+    /// The URLs, one per line, each with the bootstrap archive's file name.
     package var text: String
 
     package init(text: String) { self.text = text }
   }
 
-  /// Parses the output of ``NodeTask/fetchServed(url:)``. Throws a `step` error if a file is
-  /// missing, is not what DC/OS expects, or downloads too slowly. The error is retryable if the
-  /// server did not respond or was too slow.
+  /// Parses the output of ``NodeTask/fetchServed(url:)``, and throws if a file is missing, is not
+  /// what DC/OS expects, or downloads too slowly.
   package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
     let action = "fetching from the bootstrap node"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -120,14 +113,13 @@ package struct FetchReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the output that a node would print after test downloads from the bootstrap URL with
-  /// these results.
+  /// Returns the output that a node would print for these downloads.
   package static func text(_ files: [Record], _ urls: URLsRecord) -> String {
     files.map { NodeReport.line(Record.kind, $0) }.joined()
       + NodeReport.line(URLsRecord.kind, urls) + NodeReport.end
   }
 
-  /// This one-line summary of the test download is written to the journal of the dcosforge run.
+  /// A line for the run's journal.
   package var summary: String {
     "dcos_install.sh \(installerBytes) bytes, bootstrap \(bootstrapID)"
       + (archiveBytes.map { " \($0) bytes" } ?? "") + ", \(Int(bytesPerSecond / 1000)) kB/s"

@@ -3,12 +3,10 @@ import ForgeSupport
 
 /// One error that `dcos_generate_config.sh` reported or ran into.
 package struct GenerationFinding: Hashable, Sendable {
-  /// This names the DC/OS parameter in error, and is empty if the error is not about a single
-  /// parameter.
+  /// The DC/OS parameter in error, or empty if the error is not about a single one.
   package var parameter: String
-  /// This is the error message of DC/OS's installer, or dcosforge's description of what went wrong.
   package var message: String
-  /// This says how to fix the installer's error, and is empty if the error message already says so.
+  /// The way to fix the error, or empty if the message already gives it.
   package var advice: String
 
   package init(parameter: String = "", _ message: String, advice: String = "") {
@@ -20,33 +18,28 @@ package struct GenerationFinding: Hashable, Sendable {
 
 /// The result of running `dcos_generate_config.sh`.
 package struct GenerateReport: Hashable, Sendable {
-  /// This is false if `genconf/serve` had already been generated from the same inputs.
+  /// Whether `genconf/serve` was generated anew, rather than found current.
   package var changed: Bool
-  /// These are the errors of `dcos_generate_config.sh`, in the order they were printed. The list is
-  /// empty on success.
+  /// The errors, in the order in which they were printed.
   package var findings: [GenerationFinding]
-  /// There is one node upgrade script for each DC/OS version that the nodes will be upgraded from.
+  /// One node upgrade script for each DC/OS version to upgrade from.
   package var scripts: [UpgradeScript] = []
-  /// This is the end of the installer's output if the installer failed to reproduce a running
-  /// node's configuration (``GenerateRequest/proof``), and nil otherwise.
+  /// The end of the installer's output, if it failed ``GenerateRequest/proof``.
   package var verificationFailure: String?
 
-  /// The outcome of `dcos_generate_config.sh`, in the form in which the bootstrap node prints it.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "generation"
 
-    /// The outcome of running `dcos_generate_config.sh` is `current`, `generated`, `joined`,
-    /// `failed`, `unproved`, `torn` or `corrupt`.
-    ///
-    /// `joined` means that the node waited for a run that was already in progress, `unproved` that
-    /// the installer did not reproduce a running node's configuration, `torn` that the run was
-    /// killed, and `corrupt` that the installer is missing or has the wrong checksum.
+    /// One of `current`, `generated`, `joined`, `failed`, `unproved`, `torn` and `corrupt`.
+    /// `joined` means that the node waited for a run in progress, `unproved` that the installer did
+    /// not reproduce a running node's configuration, `torn` that the run was killed, and `corrupt`
+    /// that the installer is missing or has the wrong checksum.
     package var state: String
-    /// This is the installer's exit status, or nil if it did not finish.
+    /// The installer's exit status, or nil if it did not finish.
     package var status: Int?
-    /// This is true if `genconf/serve/dcos_install.sh` exists after the run.
+    /// Whether `genconf/serve/dcos_install.sh` exists after the run.
     package var installer: Bool
-    /// This is the end of the output of `dcos_generate_config.sh`.
+    /// The end of the installer's output.
     package var log: String
 
     package init(state: String, status: Int? = nil, installer: Bool, log: String = "") {
@@ -62,10 +55,8 @@ package struct GenerateReport: Hashable, Sendable {
     self.findings = findings
   }
 
-  /// Parses the output of ``NodeTask/generate(_:)``. Throws a `step` error if the script failed or
-  /// was interrupted, or if the installer on the node has the wrong checksum. Errors that DC/OS
-  /// reports are not thrown but stored in ``findings``, and ``failure(on:)`` turns them into an
-  /// error.
+  /// Parses the output of ``NodeTask/generate(_:)``. Errors that DC/OS reports are not thrown but
+  /// stored in ``findings``, for ``failure(on:)``.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "generating DC/OS"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -95,15 +86,12 @@ package struct GenerateReport: Hashable, Sendable {
     scripts = report.records(UpgradeScript.kind, as: UpgradeScript.self)
   }
 
-  /// Returns the output that the bootstrap node would print for this result of
-  /// `dcos_generate_config.sh`.
+  /// Returns the output that the bootstrap node would print for this result.
   package static func text(_ record: Record, scripts: [UpgradeScript] = []) -> String {
     scripts.map { NodeReport.line(UpgradeScript.kind, $0) }.joined()
       + NodeReport.line(Record.kind, record) + NodeReport.end
   }
 
-  /// Combines the errors of `dcos_generate_config.sh` into one `step` error, or returns nil if
-  /// there are none.
   package func failure(on node: NodeName) -> ForgeError? {
     guard !findings.isEmpty else { return nil }
     let lines = findings.map { finding in
@@ -127,8 +115,7 @@ package struct GenerateReport: Hashable, Sendable {
       code: .generationRejected)
   }
 
-  /// Returns at least one error for a failed run of `dcos_generate_config.sh`, falling back to the
-  /// exit status if its output explains nothing.
+  /// Returns at least one error for a failed run, even if its output explains nothing.
   static func findings(_ record: Record) -> [GenerationFinding] {
     let found = parse(log: record.log)
     guard found.isEmpty else { return found }
@@ -149,8 +136,7 @@ package struct GenerateReport: Hashable, Sendable {
 }
 
 extension GenerateReport {
-  /// These programs print errors that look like DC/OS's `<parameter>: <message>` lines, but are not
-  /// about a parameter.
+  /// The programs whose errors look like DC/OS's `<parameter>: <message>` lines.
   private static let programs: Set<String> = [
     "awk", "bash", "cat", "cp", "docker", "mkdir", "mv", "rm", "sed", "tail", "tar", "warning",
   ]
@@ -181,8 +167,7 @@ extension GenerateReport {
     return findings
   }
 
-  /// Parses a parameter error such as `master_list: Must be …`, ignoring Docker and bash errors of
-  /// the same shape.
+  /// Parses an error such as `master_list: Must be …`, but not Docker's or bash's of that shape.
   private static func parameter(_ line: String) -> GenerationFinding? {
     guard let colon = line.firstIndex(of: ":") else { return nil }
     let name = line[..<colon]
@@ -207,8 +192,7 @@ extension GenerateReport {
     return ""
   }
 
-  /// Explains the last line of a Python traceback, which the generator prints when it crashes on an
-  /// unexpected value.
+  /// Explains the last line of the Python traceback that an unexpected value causes.
   private static func crash(_ line: String) -> GenerationFinding {
     let value = "a value that is null, a floating-point number, or a date"
     if line.contains("Invalid type for value of ") {
@@ -231,8 +215,6 @@ extension GenerateReport {
       "the generator crashed: \(line)", advice: "look for \(value) in the DC/OS configuration")
   }
 
-  /// Returns an error with advice if this line of the installer's output matches a known cause, and
-  /// nil otherwise.
   private static func known(_ line: String) -> GenerationFinding? {
     if line.hasPrefix("Must set "), let end = line.firstIndex(of: ",") {
       let name = String(line[..<end].dropFirst("Must set ".count))

@@ -2,31 +2,27 @@ package import ForgeModel
 
 /// A request to run `dcos_generate_config.sh`.
 package struct GenerateRequest: Hashable, Sendable {
-  /// This directory on the bootstrap node contains the installer and `genconf/`.
+  /// The directory on the bootstrap node that contains the installer and `genconf/`.
   package var directory: String
-  /// The uploaded installer must have this checksum, which is verified again before the run.
+  /// The uploaded installer's checksum, which is verified again before the run.
   package var installer: SHA256Sum
-  /// This lists every input, such as the version, installer, parameters and ip-detect, as one `NAME
-  /// VALUE` line each. It is stored with the result, so that a later run can tell whether the
-  /// result is stale and what changed.
+  /// Every input, such as the version, installer, parameters and ip-detect, as one `NAME VALUE`
+  /// line each. It is stored with the result, so that a later run can tell what changed.
   package var inputs: String
-  /// These are the current DC/OS versions of the nodes that will be upgraded, and the list is empty
-  /// for a new cluster. The bootstrap node continues to serve the files of those versions.
+  /// The DC/OS versions to upgrade nodes from, whose files the bootstrap node keeps serving.
   package var releases: [DCOSVersion] = []
-  /// This is the installer's file name in ``directory`` on the bootstrap node.
+  /// The installer's name in ``directory``.
   package var fileName = "dcos_generate_config.sh"
-  /// If this is set, the installer must first reproduce a running node's configuration, unless it
-  /// has already done so on this bootstrap node.
+  /// A test that the installer must pass first, unless it already has on this bootstrap node.
   package var proof: Proof?
 
   /// A test in which an unverified installer must reproduce a running node's configuration ID from
   /// that node's `genconf/`, which is uploaded below ``root`` on the bootstrap node.
   package struct Proof: Hashable, Sendable {
-    /// This is the ID of a running node's `dcos-config` package, which the installer must
-    /// reproduce.
+    /// The ID of a running node's `dcos-config` package.
     package let id: PackageID
-    /// This directory below ``root`` holds the custom check programs, or is just `genconf` if there
-    /// are none. It must exist, even if it is empty.
+    /// The directory below ``root`` with the custom check programs, or `genconf` if there are none.
+    /// It must exist, even if it is empty.
     package let directory: String
 
     package init(id: PackageID, directory: String) {
@@ -34,9 +30,8 @@ package struct GenerateRequest: Hashable, Sendable {
       self.directory = directory
     }
 
-    /// The installer is tested against a running node's configuration in this directory, which is
-    /// relative to the installer's directory. Each configuration gets its own, so that it cannot
-    /// pick up another configuration's files.
+    /// The directory of the test, relative to the installer's. Each configuration gets its own, so
+    /// that it cannot pick up another's files.
     package var root: String { "proof/\(id)" }
   }
 

@@ -6,35 +6,28 @@ package struct HealthProbe: Hashable, Sendable {
   /// The probes, in the order in which they run. Marathon, Metronome and Exhibitor come after the
   /// other local services, because they wait for other masters before they respond.
   package enum Kind: String, CaseIterable, Codable, Sendable {
-    /// Reads the Mesos master's metrics.
     case mesosMaster = "mesos-master"
-    /// Checks that Mesos-DNS responds.
     case mesosDNS = "mesos-dns"
-    /// Checks that Mesos-DNS resolves `leader.mesos`.
     case leaderName = "leader-name"
-    /// Checks that Admin Router responds.
     case adminRouter = "admin-router"
-    /// Checks that Cosmos responds, querying it directly because Admin Router may require a login.
+    /// A direct query of Cosmos, because Admin Router may require a login.
     case cosmos
-    /// Checks that etcd can perform a quorum read. etcd responds with 503 if it cannot.
+    /// A quorum read. etcd responds with 503 if it cannot perform one.
     case etcd
-    /// Checks that Marathon has a leader.
     case marathon
-    /// Checks that Metronome lists its jobs.
+    /// Metronome's list of jobs.
     case jobs
-    /// Reads Exhibitor's view of the ZooKeeper ensemble.
+    /// Exhibitor's view of the ZooKeeper ensemble.
     case exhibitor
-    /// Reads the Mesos agent's metrics.
     case mesosAgent = "mesos-agent"
-    /// Checks that Admin Router responds on an agent.
+    /// Admin Router on an agent.
     case agentRouter = "agent-router"
-    /// Reads the frameworks and agents that the Mesos leader knows.
+    /// The frameworks and agents that the Mesos leader knows.
     case mesosSummary = "mesos-summary"
-    /// Reads the Mesos leader's newest tasks.
+    /// The Mesos leader's newest tasks.
     case mesosTasks = "mesos-tasks"
-    /// Reads Marathon's framework ID.
+    /// Marathon's framework ID.
     case marathonInfo = "marathon-info"
-    /// Checks that the bootstrap node serves `dcos_install.sh`.
     case installer
 
     package var component: HealthComponent {
@@ -73,13 +66,13 @@ package struct HealthProbe: Hashable, Sendable {
       }
     }
 
-    /// This is the value of the Accept header, or nil to accept any type. Cosmos responds to a
-    /// wildcard with 400 (`RequestValidators.scala` of dcos/cosmos).
+    /// The Accept header, or nil to accept any type. Cosmos responds to a wildcard with 400
+    /// (`RequestValidators.scala` of dcos/cosmos).
     package var accept: String? {
       self == .cosmos ? "application/vnd.dcos.capabilities+json;charset=utf-8;version=v1" : nil
     }
 
-    /// This selector tells `read-health.sh` which parts of the response body to report.
+    /// The parts of the response body that `read-health.sh` reports.
     var fields: String {
       switch self {
       case .mesosMaster, .mesosAgent: MesosMetrics.pattern
@@ -91,8 +84,7 @@ package struct HealthProbe: Hashable, Sendable {
   }
 
   package var kind: Kind
-  /// The URL uses the node's own address, except for Cosmos, which listens only on the loopback
-  /// interface.
+  /// A URL with the node's own address, except for Cosmos, which listens only on loopback.
   package var url: String
 
   package static func list(for request: HealthRequest) -> [HealthProbe] {
@@ -109,11 +101,10 @@ package struct HealthProbe: Hashable, Sendable {
     }
   }
 
-  /// A busy service may take this long to respond, which is also the timeout of DC/OS's own Mesos
-  /// checks (`gen/calc.py`).
+  /// The time that a busy service may take, as in DC/OS's own Mesos checks (`gen/calc.py`).
   package static let hangSeconds: Int64 = 30
 
-  /// These units are checked in addition to those that the node's `dcos.target` wants.
+  /// The units to check in addition to those that `dcos.target` wants.
   package static let hostUnits = ["docker.service", "firewalld.service"]
 
   /// The paths to which DC/OS writes. Their file systems are checked, and those below DC/OS's own

@@ -2,53 +2,47 @@ import ForgeModel
 import FoundationEssentials
 
 extension HealthReport {
-  /// The health script prints the state of the node's DC/OS installation as a JSON record with this
-  /// name.
+  /// The kind of the record about the DC/OS installation.
   static let installation = "installation"
 
-  /// A command that the health script runs. The raw value is the kind of the ``OutcomeRecord`` that
-  /// carries its result.
+  /// A command that the health script runs. The raw value is the kind of its ``OutcomeRecord``.
   package enum Question: String, Sendable {
-    /// Reads the unit states with `systemctl show`.
+    /// The unit states from `systemctl show`.
     case units
-    /// The health script reads the free space of the node's file systems.
+    /// The free space of the file systems.
     case disk
-    /// The health script lists the node's own IP addresses.
+    /// The node's own IP addresses.
     case addresses
-    /// Lists the ARP table.
+    /// The ARP table.
     case neighbours
-    /// The health script pings the Docker daemon.
+    /// A ping of the Docker daemon.
     case docker
-    /// The health script lists the rules of the node's packet filter.
+    /// The rules of the packet filter.
     case filter
-    /// Runs DC/OS's `detect_ip`.
+    /// DC/OS's `detect_ip`.
     case detect
-    /// Looks up `ready.spartan` in DNS.
+    /// A lookup of `ready.spartan`.
     case dns
-    /// The health script runs DC/OS's own node checks.
+    /// DC/OS's own node checks.
     case checks
-    /// Reads the exit status of the previous run of DC/OS's checks, which a systemd timer starts
-    /// periodically. It is reported only while the next run is in progress.
+    /// The exit status of the previous periodic checks, reported only while they run again.
     case previousChecks = "previous-checks"
-    /// Probes TCP ports on other nodes, and reports failures as ``PortProbeRecord`` values.
+    /// Probes of TCP ports on other nodes. Failures become ``PortProbeRecord`` values.
     case paths
-    /// Lists the listening TCP sockets with `ss -lnt`.
+    /// The listening TCP sockets from `ss -lnt`.
     case listeners
-    /// The health script reads how many seconds the systemd units of each DC/OS component have been
-    /// running.
+    /// The time that the units of each DC/OS component have been running, in seconds.
     case ages
-    /// Runs `ping` once for each other master.
+    /// One run of `ping` for each other master.
     case echoes
-    /// The health script reads the clock's state with `timedatectl` after its other ways of reading
-    /// it have failed. The result is reported only if `timedatectl` fails too.
+    /// The last resort for reading the clock's state, reported only if it fails too.
     case timedatectl
   }
 
-  /// The exit status and output of one diagnostic command that the health script ran on a node.
+  /// The exit status and output of one command of the health script.
   package struct OutcomeRecord: Codable, Hashable, Sendable {
-    /// This is the diagnostic command's exit status, which is 124 if it timed out.
+    /// The exit status, which is 124 after a timeout.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// This is the diagnostic command's standard output.
     package var text: String
     package var error: String
 
@@ -59,8 +53,7 @@ extension HealthReport {
     }
   }
 
-  /// The health script's `time` record, which has the node's wall-clock time at the start and end
-  /// of that script, in milliseconds since 1970.
+  /// The node's wall-clock time at the start and end of the health script.
   package struct TimeRecord: Codable, Hashable, Sendable {
     package static let kind = "time"
 
@@ -72,22 +65,19 @@ extension HealthReport {
       self.ended = ended
     }
 
-    /// This is the time record as a line of JSON, which the health script prints just before its
-    /// `end` record.
+    /// The line that the health script prints just before its `end` record.
     var line: String { #"{"record":"\#(Self.kind)","began":\#(began),"ended":\#(ended)}"# + "\n" }
   }
 
-  /// The `knock` record, which describes a port on another node that could not be reached.
+  /// A port on another node that could not be reached.
   package struct PortProbeRecord: Codable, Hashable, Sendable {
     static let kind = "knock"
 
-    /// This is the address of the node whose port was probed.
     package var server: String
     @InRange<NodeNumbers.Port> package var port: Int
-    /// The port probe's status is 1 for an error, 124 for no response, 125 if there was too little
-    /// time to tell, and 90 (EMSGSIZE) if only large packets are lost.
+    /// The status: 1 for an error, 124 for no response, 125 if there was too little time to tell,
+    /// and 90 (EMSGSIZE) if only large packets are lost.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// This is the shell's error message from the failed attempt to connect to the port.
     package var error: String
 
     package init(server: String, port: Int, status: Int, error: String = "") {
@@ -97,8 +87,7 @@ extension HealthReport {
       self.error = error
     }
 
-    /// This is the node's MTU if the port responds to small requests but packets of MTU size are
-    /// lost, and nil otherwise.
+    /// The node's MTU, if small requests get through but packets of that size are lost.
     package var lostPacketSize: Int? {
       status == 90 ? NodeNumbers.Port.read(error.trimmingPrefix("MTU ")) : nil
     }
@@ -106,13 +95,12 @@ extension HealthReport {
     package var isRefused: Bool { error.hasSuffix("Connection refused") }
   }
 
-  /// The `name-server` record, which tells whether a name server responded.
+  /// The result of querying a name server.
   package struct NameServerRecord: Codable, Hashable, Sendable {
     static let kind = "name-server"
 
     package var server: String
-    /// The DNS query's status is 0 for any response, 142 for no response, and otherwise the shell's
-    /// exit status.
+    /// The status: 0 for any response, 142 for none, and otherwise the shell's exit status.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
 
     package init(server: String, status: Int = 0) {
@@ -121,7 +109,7 @@ extension HealthReport {
     }
   }
 
-  /// The `probe` record, which has the name of a health probe and its HTTP result.
+  /// A health probe's name and HTTP result, encoded as one flat JSON object.
   package struct ProbeRecord: Codable, Hashable, Sendable {
     static let kind = "probe"
 
@@ -135,13 +123,11 @@ extension HealthReport {
 
     private enum Key: CodingKey { case name }
 
-    /// Decodes the name and the fields of the result from one flat JSON object.
     package init(from decoder: any Decoder) throws {
       name = try decoder.container(keyedBy: Key.self).decode(HealthProbe.Kind.self, forKey: .name)
       reading = try HTTPResult(from: decoder)
     }
 
-    /// Encodes the name and the fields of the result as one flat JSON object.
     package func encode(to encoder: any Encoder) throws {
       var container = encoder.container(keyedBy: Key.self)
       try container.encode(name, forKey: .name)
@@ -158,7 +144,7 @@ extension HealthReport {
     case knock(PortProbeRecord)
     case nameServer(NameServerRecord)
     case probe(ProbeRecord)
-    /// The master's replica of Mesos's replicated log has no entries.
+    /// A replica of Mesos's replicated log that has no entries.
     case emptyReplica
 
     package var kind: String {
@@ -188,8 +174,7 @@ extension HealthReport {
     }
   }
 
-  /// Returns what the health script would print on a node: `lines`, followed by the time record.
-  /// Pass nil for `time` if `lines` already contains it.
+  /// Returns what the health script would print. Pass nil for `time` if `lines` contains it.
   package static func text(_ lines: String, _ time: TimeRecord?) -> String {
     lines + (time?.line ?? "") + NodeReport.end
   }

@@ -3,13 +3,13 @@ import ForgeSupport
 
 /// A systemd unit's state, as `systemctl show` prints it.
 package struct UnitState: Hashable, Sendable {
-  /// The load state is `loaded`, `not-found`, `masked` or `error`.
+  /// One of `loaded`, `not-found`, `masked` and `error`.
   package var load: String
-  /// The active state is `active`, `inactive`, `activating`, `deactivating` or `failed`.
+  /// One of `active`, `inactive`, `activating`, `deactivating` and `failed`.
   package var active: String
-  /// The sub-state is more specific, such as `running`, `auto-restart` or `start-pre`.
+  /// The more specific state, such as `running`, `auto-restart` or `start-pre`.
   package var sub: String
-  /// This is the exit status of the last main process, or nil for a unit without one.
+  /// The exit status of the last main process.
   package var mainStatus: Int?
   /// Whether the unit has `Restart=always`. It is reported only for a service that is not active.
   package var restartsAlways = false
@@ -21,8 +21,7 @@ package struct UnitState: Hashable, Sendable {
     self.mainStatus = mainStatus
   }
 
-  /// Parses the output of `systemctl show` for several units, which has one block of `Key=value`
-  /// lines per unit.
+  /// Parses the output of `systemctl show`, which has one block of `Key=value` lines per unit.
   package static func parse(_ output: String) -> [String: UnitState] {
     var states: [String: UnitState] = [:]
     var values: [Substring: String] = [:]
@@ -51,62 +50,52 @@ package struct UnitState: Hashable, Sendable {
 /// The health data that one SSH exchange reads from a node and its components. A value is nil or
 /// empty if its command had not finished when the node ran out of time.
 package struct HealthReport: Hashable, Sendable {
-  /// This is false if the caller's timeout expired before the node's health script finished.
+  /// Whether the health script finished before the caller's timeout.
   package var isComplete = true
   package var installation: InstallationRecord
-  /// This is the DC/OS configuration that is active on the node, which the node reports only if it
-  /// may differ from what dcosforge recorded. The health checks within a run's steps do not request
-  /// it.
+  /// The active configuration, reported only if it may differ from the recorded one. The health
+  /// checks within a run's steps do not request it.
   package var active: ActiveConfiguration?
-  /// These are the readings of the node's clock at the start and end of the health script.
   package var time: TimeRecord?
   package var clock: ClockRecord?
-  /// These file systems contain the paths that DC/OS writes to.
+  /// The file systems that DC/OS writes to.
   package var disks: [FileSystem]
-  /// DC/OS needs to write to these paths, but they are read-only.
+  /// The paths that DC/OS needs to write to, but that are read-only.
   package var readOnly: [String]
-  /// The file systems of these paths return an I/O error.
+  /// The paths whose file systems return an I/O error.
   package var unreadable: [String]
-  /// These are the mount points of data disks that are not mounted.
+  /// The mount points of data disks that are not mounted.
   package var unmounted: [String]
   package var addresses: [IPv4Address]?
-  /// These are the entries of the node's ARP table, which only masters and the bootstrap node
-  /// report.
+  /// The ARP table, which only masters and the bootstrap node report.
   package var neighbours: [Neighbour]
-  /// This is the result of pinging the Docker daemon.
   package var docker: OutcomeRecord?
-  /// This is the listing of the packet filter's rules.
   package var filter: OutcomeRecord?
-  /// This is the result of DC/OS's `detect_ip`, or nil if that is not installed.
+  /// The result of DC/OS's `detect_ip`, or nil if that is not installed.
   package var detected: OutcomeRecord?
-  /// These ports on other nodes could not be reached.
   package var failedPortProbes: [PortProbeRecord]
   package var listeners: [Listener]
-  /// This maps each unit to the number of seconds since its oldest process started.
+  /// The seconds since each unit's oldest process started.
   package var ages: [String: Int64] = [:]
-  /// These are the other masters' ping replies, and the list is empty unless pings were requested.
+  /// The other masters' replies, if pings were requested.
   package var echoes: [PingReply]
-  /// This maps systemd unit names to their states, for Docker, firewalld and the units that the
-  /// node's `dcos.target` wants.
+  /// The states of Docker, firewalld and the units that `dcos.target` wants, by unit name.
   package var units: [String: UnitState]
-  /// This is the response of the master's own ZooKeeper, and is nil on agents.
+  /// The response of a master's own ZooKeeper.
   package var zooKeeper: ZooKeeperResponse?
-  /// This explains why the node could not query its ZooKeeper.
   package var zooKeeperFailure: String?
-  /// This is true if the master's replica of Mesos's replicated log has no entries on disk.
+  /// Whether the master's replica of Mesos's replicated log has no entries on disk.
   package var hasEmptyReplica = false
-  /// This is the result of looking up `ready.spartan` in DNS.
+  /// The result of looking up `ready.spartan`.
   package var dns: OutcomeRecord?
-  /// These are the results of querying the name servers that the node and DC/OS use.
+  /// The results of querying the name servers that the node and DC/OS use.
   package var nameServers: [NameServerRecord]
-  /// This is the result of DC/OS's own checks, or nil if they were not run.
+  /// The result of DC/OS's own checks, or nil if they were not run.
   package var checks: OutcomeRecord?
-  /// This is the exit status of the previous run of DC/OS's checks, and is set only while their
-  /// systemd timer is running them again.
+  /// The exit status of DC/OS's previous checks, set only while their timer runs them again.
   package var previousChecks: Int?
   package var probes: [HealthProbe.Kind: HTTPResult]
-  /// This holds the outcome of each health command that failed on the node, unless the command has
-  /// a property of its own.
+  /// The outcomes of failed commands that have no property of their own.
   package var failures: [Question: OutcomeRecord] = [:]
 
   /// An entry of the kernel's ARP table that was confirmed within the last minute or is being
@@ -115,8 +104,7 @@ package struct HealthReport: Hashable, Sendable {
     package var address: IPv4Address
     package var mac: MACAddress
 
-    /// Parses a line of `ip neighbour`, such as `10.1.1.49 dev eth0 lladdr 02:dc:0a:01:01:31
-    /// REACHABLE`. Returns nil for any other line.
+    /// Parses `ip neighbour`'s `10.1.1.49 dev eth0 lladdr 02:dc:0a:01:01:31 REACHABLE`.
     package init?(_ line: some StringProtocol) {
       let words = line.split(separator: " ")
       guard let label = words.firstIndex(of: "lladdr"), label + 1 < words.count,
@@ -130,11 +118,10 @@ package struct HealthReport: Hashable, Sendable {
   package struct Listener: Hashable, Sendable {
     package var host: String
     package var port: Int
-    /// This is true if the accept queue is full, so that the kernel drops new connections.
+    /// Whether the accept queue is full, so that the kernel drops new connections.
     package var isFull: Bool
 
-    /// Parses a line of `ss -lnt`, such as `LISTEN 0 50 *:3888 *:*`. Returns nil for any other
-    /// line.
+    /// Parses a line of `ss -lnt`, such as `LISTEN 0 50 *:3888 *:*`.
     package init?(_ line: Substring) {
       let words = line.split(separator: " ")
       guard words.count >= 4, let queued = UInt32(words[1]), let backlog = UInt32(words[2]),
@@ -151,14 +138,12 @@ package struct HealthReport: Hashable, Sendable {
     }
   }
 
-  /// A reply to a ping.
   package struct PingReply: Hashable, Sendable {
     package var peer: IPv4Address
-    /// This is the ICMP sequence number of the request.
+    /// The ICMP sequence number.
     package var number: UInt16
 
     /// Parses a line of `ping`, such as `64 bytes from 10.1.1.50: icmp_seq=3 ttl=64 time=0.4 ms`.
-    /// Returns nil for any other line.
     package init?(_ line: Substring) {
       let words = line.split { " :=".contains($0) }
       guard words.count > 5, words[4] == "icmp_seq", let peer = IPv4Address(words[3]),
@@ -173,14 +158,11 @@ package struct HealthReport: Hashable, Sendable {
   package struct FileSystem: Hashable, Sendable {
     /// The mount point.
     package var path: String
-    /// The free blocks are those available to unprivileged users. This is nil if the numbers are
-    /// invalid.
+    /// The blocks, or nil if the numbers are invalid. Free means available to unprivileged users.
     package var blocks: UsageCounts?
-    /// The total is zero for a file system that does not count inodes. This is nil if the numbers
-    /// are invalid.
+    /// The inodes, or nil if the numbers are invalid. A file system that counts none reports zero.
     package var inodes: UsageCounts?
 
-    /// The total and free counts of blocks or inodes.
     package struct UsageCounts: Hashable, Sendable {
       package var all: Int64
       package var free: Int64
@@ -194,8 +176,7 @@ package struct HealthReport: Hashable, Sendable {
       }
     }
 
-    /// Parses a line of the form `path blocks free inodes freeInodes type`, and returns nil for any
-    /// other line.
+    /// Parses a line of the form `path blocks free inodes freeInodes type`.
     package init?(_ line: some StringProtocol) {
       let words = line.split(separator: " ").map { Substring($0) }
       guard words.count >= 6, words[0].hasPrefix("/") else { return nil }
@@ -206,14 +187,12 @@ package struct HealthReport: Hashable, Sendable {
     }
   }
 
-  /// Parses the output of ``NodeTask/readHealth(_:)``. Throws a `step` error if the output is
-  /// truncated.
+  /// Parses the output of ``NodeTask/readHealth(_:)``, and throws if it is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     try self.init(NodeReport(result, of: Self.action, on: node.description), on: node)
   }
 
-  /// Parses the partial output of a ``NodeTask/readHealth(_:)`` that timed out. Returns nil if the
-  /// output lacks even the installation record.
+  /// Parses the output of a check that timed out. It must have at least the installation record.
   package init?(cutOff output: String, on node: NodeName) {
     guard let report = try? Self(NodeReport(reading: output), on: node) else { return nil }
     self = report
@@ -278,14 +257,12 @@ package struct HealthReport: Hashable, Sendable {
     ReportText.lines(outcome?.text ?? "")
   }
 
-  /// Returns the path from a line such as `read-only /var/log`, or nil if the line's first word is
-  /// not `state`.
+  /// Returns the path from a line such as `read-only /var/log`.
   private static func path(in line: Substring, that state: String) -> String? {
     line.hasPrefix(state + " /") ? String(line.dropFirst(state.count + 1)) : nil
   }
 
-  /// Extracts the address from a line of `ip -o -4 address show`, such as `2: eth0 inet
-  /// 10.1.1.49/24 brd …`.
+  /// Parses a line of `ip -o -4 address show`, such as `2: eth0 inet 10.1.1.49/24 brd …`.
   private static func address(_ line: Substring) -> IPv4Address? {
     let words = line.split(separator: " ")
     guard let inet = words.firstIndex(of: "inet"), inet + 1 < words.count else { return nil }

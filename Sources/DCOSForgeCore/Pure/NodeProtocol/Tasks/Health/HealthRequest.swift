@@ -14,23 +14,21 @@ package struct HealthRequest: Hashable, Sendable {
   }
 
   package var role: NodeRole
-  /// This is the node's own address, on which Mesos and ZooKeeper listen instead of on the loopback
-  /// interface.
+  /// The node's own address, on which Mesos and ZooKeeper listen instead of on loopback.
   package var address: IPv4Address
-  /// On a master, these are the addresses of the other masters.
+  /// The addresses of the other masters, if the node is a master.
   package var peers: [IPv4Address]
   package var targets: [Target] = []
-  /// The bootstrap node's web server listens on this port.
+  /// The port of the bootstrap node's web server.
   package var installerPort = 80
-  /// These are the node's configured name servers, to which DC/OS forwards queries for external
-  /// names.
+  /// The name servers to which DC/OS forwards queries for external names.
   package var resolvers: [IPv4Address]
-  /// If true, DC/OS's own checks are run. Otherwise the result of their last periodic run is used,
-  /// and they are run again only if that run failed.
+  /// Whether to run DC/OS's own checks. Otherwise the result of their last periodic run is used,
+  /// and they run again only if it failed.
   package var runsChecks: Bool
-  /// If true, each peer is pinged until 50 replies have arrived, for at most two seconds.
+  /// Whether to ping each peer until 50 replies have arrived, for at most two seconds.
   package var pingsPeers: Bool
-  /// The node has this many seconds for the whole check, and omits any result that takes longer.
+  /// The time for the whole check. The node omits any result that takes longer.
   package var seconds: Int
 
   package init(

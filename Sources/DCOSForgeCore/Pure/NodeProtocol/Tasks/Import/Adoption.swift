@@ -1,18 +1,14 @@
-/// The data that dcosforge stores on a node of a cluster that it did not install: the cluster's
-/// claim to the node, and the configuration that the node's DC/OS was installed from.
+/// The claim and configuration that dcosforge stores on a node that it did not install.
 package struct Adoption: Hashable, Sendable {
   package var claim: String
-  /// These are the configuration inputs that the node's DC/OS was installed from. If this is empty,
-  /// the inputs that the node has stored are left unchanged.
+  /// The configuration inputs that DC/OS was installed from, or empty to keep the stored ones.
   package var inputs = ""
-  /// This is the ID that DC/OS gave to the configuration that the node was installed from.
+  /// The ID that DC/OS gave to that configuration.
   package var id = ""
-  /// These are an agent's Mesos attributes from the cluster file. The node stores them only when it
-  /// also stores the DC/OS configuration that it was installed from (``inputs``).
+  /// An agent's Mesos attributes from the cluster file, stored only along with ``inputs``.
   package var attributes: String?
-  /// `oldClaim` and `oldInputs` are the ownership claim and the DC/OS configuration inputs that the
-  /// node had stored when it was inspected. The node overwrites each stored value only if it has
-  /// not changed since.
+  /// The claim and inputs that the node had when it was inspected. The node overwrites each only if
+  /// it has not changed since.
   package var oldClaim = ""
   package var oldInputs = ""
 

@@ -1,8 +1,8 @@
 package import ForgeModel
 import ForgeSupport
 
-/// An operation on the lease that a master of an imported cluster stores to keep concurrent
-/// dcosforge runs out. Another run's lease is never replaced or removed.
+/// An operation on the lease that a master of an imported cluster stores. Another run's lease is
+/// never replaced or removed.
 package enum LeaseRequest: Hashable, Sendable {
   case read
   case write(Lease)
@@ -24,8 +24,7 @@ package enum LeaseRequest: Hashable, Sendable {
 }
 
 extension Lease {
-  /// This is the lease in the one-line format that a master stores. The origin comes last because
-  /// it may contain spaces.
+  /// The line that a master stores. The origin comes last because it may contain spaces.
   package var line: String {
     let names = [holder.user, holder.host, holder.command].map { name in
       name.isEmpty ? "-" : String(name.prefix(64).map { $0.isWhitespace ? "_" : $0 })
@@ -34,8 +33,7 @@ extension Lease {
     return ([uuid] + numbers + names + [origin]).joined(separator: " ")
   }
 
-  /// Parses a lease from the one-line format that a master stores, and returns nil if the line is
-  /// empty. A damaged line yields a lease that is never renewed.
+  /// Parses ``line``. An empty line yields nil, and a damaged one a lease that is never renewed.
   package init?(line: String, of cluster: String) {
     let words = line.split(separator: " ", maxSplits: 8).map(String.init)
     guard let uuid = words.first else { return nil }

@@ -16,27 +16,24 @@ package struct NodeDescription: Hashable, Sendable {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "description"
     package var hostname: String
-    /// This is the output of `detect_ip`.
+    /// The output of `detect_ip`.
     package var address: String
-    /// This is the output of `getent ahostsv4 master.mesos`, and is set only if the configuration
-    /// has no list of masters.
+    /// The output of `getent ahostsv4 master.mesos`, if the configuration lists no masters.
     package var masters = ""
-    /// The cluster ID is empty before the first quorum, and on some agents.
+    /// The cluster ID, which is empty before the first quorum and on some agents.
     package var clusterID = ""
-    /// On an adopted node, this names the cluster and node that the machine belongs to
-    /// (``ClusterSpec/claim(of:)``).
+    /// The cluster and node that an adopted machine belongs to (``ClusterSpec/claim(of:)``).
     package var claim = ""
-    /// This lists the targets of the links in `/opt/mesosphere/active`, one per line.
+    /// The targets of the links in `/opt/mesosphere/active`, one per line.
     package var packages = ""
-    /// This is the version of the docker-ce package.
+    /// The version of the docker-ce package.
     package var docker = ""
     package var isEnterprise = false
-    /// This names the cloud provider whose template created the node, and is empty on premises.
+    /// The cloud provider whose template created the node, or empty on premises.
     package var provider = ""
-    /// This is true if dcosforge has stored on the node a list of the configuration (parameters and
-    /// genconf files) from which DC/OS was generated or installed.
+    /// Whether the node stores the inputs from which dcosforge generated or installed DC/OS.
     package var hasRecord = false
-    /// This is true if the node's replica of the overlay network's replicated log is empty.
+    /// Whether the node's replica of the overlay network's replicated log is empty.
     package var lacksOverlay: Bool?
 
     package init(hostname: String, address: String) {
@@ -61,8 +58,7 @@ package struct NodeDescription: Hashable, Sendable {
     active = ActiveConfiguration(report) ?? ActiveConfiguration()
   }
 
-  /// Returns the output that a node would print when asked to describe its cluster, built from the
-  /// given values.
+  /// Returns the output that a node would print for these values.
   package static func text(
     _ about: Record, _ installation: InstallationRecord, _ active: ActiveConfiguration
   ) -> String {

@@ -11,8 +11,7 @@ extension NodeScript {
   }
 }
 
-/// The installation that an imported cluster's original bootstrap node serves, as seen from a
-/// master.
+/// The installation that an imported cluster's original bootstrap node serves to a master.
 package struct ServedInstallation: Hashable, Sendable {
   private struct Configuration: Codable {
     static let kind = "configuration"
@@ -20,11 +19,10 @@ package struct ServedInstallation: Hashable, Sendable {
     var active: String
   }
 
-  /// This is the SHA-256 of `dcos_install.sh`.
+  /// The SHA-256 of `dcos_install.sh`.
   package let installer: SHA256Sum
 
-  /// Throws a `step` error unless the served files would install exactly the configuration that the
-  /// master runs.
+  /// Throws unless the served files would install exactly the configuration that the master runs.
   package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
     let action = "inspecting the bootstrap URL"
     let name = node.description
@@ -58,9 +56,7 @@ package struct ServedInstallation: Hashable, Sendable {
     installer = sum
   }
 
-  /// Returns the output that a master would print after inspecting its bootstrap node's install
-  /// files. `served` identifies the configuration in those files, and `active` the one that the
-  /// master runs.
+  /// Returns the output that a master would print, given the served and active configuration IDs.
   package static func text(_ installer: FetchedInstaller, served: String, active: String) -> String
   {
     NodeReport.line(FetchedInstaller.kind, installer)

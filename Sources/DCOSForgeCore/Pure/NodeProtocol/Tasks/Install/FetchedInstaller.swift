@@ -1,17 +1,15 @@
 import ForgeModel
 
-/// The result of a node's download of `dcos_install.sh`. ``NodeTask/preflight(_:)`` and
-/// ``NodeTask/install(_:)`` print it as the record `installer`.
+/// The result of a node's download of `dcos_install.sh`.
 package struct FetchedInstaller: Codable, Hashable, Sendable {
   static let kind = "installer"
 
-  /// This is the exit status of `curl`.
+  /// The exit status of `curl`.
   @InRange<NodeNumbers.ExitStatus> package var status: Int
   @InRange<NodeNumbers.HTTPStatus> package var http: Int
   package var url: String
-  /// This is the error message from `curl`.
   package var error: String
-  /// This is the SHA-256 of the downloaded file, or empty if nothing was downloaded.
+  /// The file's SHA-256, or empty if nothing was downloaded.
   package var sum: String
 
   package init(url: String, sum: String, status: Int = 0, http: Int = 200, error: String = "") {
@@ -22,9 +20,8 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
     self.sum = sum
   }
 
-  /// Throws a `step` error unless the download matches the bootstrap node's `dcos_install.sh`. The
-  /// node scripts never run an installer that does not match. The error is retryable if the
-  /// download failed.
+  /// Throws unless the download matches the bootstrap node's `dcos_install.sh`. The node scripts
+  /// never run an installer that does not match.
   func check(_ installation: Installation, on node: NodeName) throws(ForgeError) {
     let reading = HTTPResult(status: status, http: http, url: url, error: error)
     guard reading.isGood else {

@@ -2,35 +2,29 @@ package import ForgeModel
 
 /// The result of installing DC/OS on a node.
 package struct InstallReport: Hashable, Sendable {
-  /// This is true if this run installed DC/OS or waited for an installation in progress, and false
-  /// if DC/OS was already installed.
+  /// Whether the run installed DC/OS or waited for an installation in progress.
   package var changed: Bool
-  /// This summary is written to the journal of the dcosforge run.
+  /// A line for the run's journal.
   package var summary: String
 
-  /// The result that a node prints after trying to install DC/OS.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "install-result"
 
-    /// This is the outcome of the installation: `unchanged`, `installed`, `joined`, `failed`,
-    /// `torn`, `broken`, `outdated` or `other-role`. `joined` means that the node waited for an
-    /// installation that was already in progress, `torn` that the installer was killed, and
-    /// `outdated` that DC/OS is installed from different configuration inputs.
+    /// One of `unchanged`, `installed`, `joined`, `failed`, `torn`, `broken`, `outdated` and
+    /// `other-role`. `joined` means that the node waited for an installation in progress, `torn`
+    /// that the installer was killed, and `outdated` that DC/OS was installed from other inputs.
     package var state: String
-    /// This is the installer's exit status, or nil if it did not finish.
+    /// The installer's exit status, or nil if it did not finish.
     package var status: Int?
-    /// This is the state of DC/OS after the run, which is `absent`, `installing`, `installed` or
-    /// `broken`.
+    /// The state of DC/OS after the run: `absent`, `installing`, `installed` or `broken`.
     package var dcos: String
-    /// This lists the node's role files, separated by spaces.
+    /// The node's role files, separated by spaces.
     package var roles: String
-    /// This explains why the node's DC/OS installation was judged to be absent, installing,
-    /// installed or broken.
+    /// The reason for the state in ``dcos``.
     package var detail: String
-    /// This is the end of the installer's output.
+    /// The end of the installer's output.
     package var log: String
-    /// This is the end of the journal of dcos-download and dcos-setup, and is set only after a
-    /// failure.
+    /// The end of the journal of dcos-download and dcos-setup, set only after a failure.
     package var journal: String
 
     package init(
@@ -47,9 +41,8 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// Parses the output of ``NodeTask/install(_:)``. Throws a `step` error if the correct installer
-  /// could not be downloaded, or if setup has not finished for the role. The disposition is `retry`
-  /// if the installation can be resumed, and `final` if the node must be reimaged.
+  /// Parses the output of ``NodeTask/install(_:)``, and throws unless setup finished for the role.
+  /// The error is `retry` if the installation can resume, and `final` if the node must be reimaged.
   package init(
     _ result: CommandResult, for installation: Installation, on node: NodeName
   ) throws(ForgeError) {
@@ -71,8 +64,7 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the output that a node would print for this installation result and installer
-  /// download. `record` is nil if the download failed, because nothing runs then.
+  /// Returns the output that a node would print. `record` is nil if the download failed.
   package static func text(
     _ record: Record? = nil, installer: FetchedInstaller? = nil
   ) -> String {

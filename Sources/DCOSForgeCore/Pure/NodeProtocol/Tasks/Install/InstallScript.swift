@@ -13,7 +13,7 @@ extension NodeScript {
 }
 
 extension Installation {
-  /// `preflight.sh` and `install.sh` read these variables.
+  /// The variables that `preflight.sh` and `install.sh` read.
   var variables: [(name: String, value: NodeScript.Value)] {
     [
       ("role", .text(role.installerArgument ?? "")), ("url", .text(bootstrapURL)),
@@ -23,8 +23,8 @@ extension Installation {
     ]
   }
 
-  /// This is the value of `MESOS_ATTRIBUTES`, or empty to keep DC/OS's default. It replaces the
-  /// value that DC/OS gives public agents, so it has to repeat `public_ip:true`.
+  /// The value of `MESOS_ATTRIBUTES`, or empty to keep DC/OS's default. It replaces the value that
+  /// DC/OS gives public agents, so it has to repeat `public_ip:true`.
   package var mesosAttributes: String {
     guard !attributes.isEmpty else { return "" }
     return (attributes + (role == .publicAgent ? ["public_ip:true"] : [])).joined(separator: ";")

@@ -2,23 +2,21 @@ package import ForgeModel
 
 /// The parameters for installing DC/OS on one node.
 package struct Installation: Hashable, Sendable {
-  /// DC/OS is installed for this role, which is never `bootstrap`.
+  /// The role to install, which is never `bootstrap`.
   package var role: NodeRole
   package var version: DCOSVersion
   package var bootstrapURL: String
-  /// This is the SHA-256 of the served `dcos_install.sh`, as reported by the bootstrap node itself.
+  /// The SHA-256 of `dcos_install.sh`, as the bootstrap node itself reports it.
   package var installer: SHA256Sum
-  /// This text lists the parameters and genconf files from which the bootstrap node generated the
-  /// install files. The node stores it so that later configuration changes can be detected.
+  /// The parameters and genconf files from which the install files were generated. The node stores
+  /// them so that later changes can be detected.
   package var inputs: String
-  /// These are an agent's Mesos attributes, such as `rack:r1`.
+  /// An agent's Mesos attributes, such as `rack:r1`.
   package var attributes: [String]
-  /// `region` and `zone` name the node's fault domain in letters, digits and hyphens. Both are
-  /// empty if it has none.
+  /// The fault domain's region and zone in letters, digits and hyphens, or empty without one.
   package var region = ""
   package var zone = ""
-  /// If false, any DC/OS packages that were unpacked on the node ahead of the installation are
-  /// discarded.
+  /// Whether to use the packages that were unpacked ahead of time, rather than discard them.
   package var usesStagedPackages = true
 
   package init(

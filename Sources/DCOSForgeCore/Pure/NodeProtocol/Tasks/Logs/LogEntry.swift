@@ -3,17 +3,17 @@ package import ForgeModel
 /// One message from a systemd journal or a container's log.
 package struct LogEntry: Hashable, Sendable {
   package var node: NodeName
-  /// This is the timestamp by the node's clock, in microseconds since 1970-01-01 00:00 UTC.
+  /// The time by the node's clock, in microseconds since 1970.
   package var microseconds: Int64
-  /// This names the systemd unit, including its suffix, or the container.
+  /// The systemd unit, including its suffix, or the container.
   package var unit: String
   package var pid: Int?
-  /// The syslog priority ranges from 0 for an emergency to 7 for debugging.
+  /// The syslog priority, from 0 for an emergency to 7 for debugging.
   package var priority: Int?
-  /// This is the program's syslog identifier.
+  /// The program's syslog identifier.
   package var identifier: String?
   package var message: String
-  /// A later request for log entries can pass this cursor to resume reading after this entry.
+  /// The position from which a later request resumes reading after this entry.
   package var cursor: String
 
   package init(
@@ -38,7 +38,7 @@ package struct LogEntry: Hashable, Sendable {
   }
 }
 
-/// This text replaces a message that `journalctl` omits because it is longer than 4 KiB.
+/// The stand-in for a message that `journalctl` omits because it is longer than 4 KiB.
 private let tooLong = "(message too long for journalctl to print)"
 
 /// A field in `journalctl -o json`, which is a string, a byte array if it is not UTF-8, null if it
@@ -98,7 +98,6 @@ struct JournalLine: Decodable {
     identifier = try optional(.identifier)
   }
 
-  /// Returns the log entry, or nil if its timestamp is invalid.
   func entry(on node: NodeName) -> LogEntry? {
     guard let microseconds = NodeNumbers.EpochMicroseconds.read(time.text) else { return nil }
     return LogEntry(
@@ -110,7 +109,7 @@ struct JournalLine: Decodable {
   }
 }
 
-/// Encodes a log entry as `journalctl -o json` would, with every field as a string.
+/// A log entry that encodes as in `journalctl -o json`, with every field as a string.
 struct PrintedEntry: Encodable {
   private let entry: LogEntry
 

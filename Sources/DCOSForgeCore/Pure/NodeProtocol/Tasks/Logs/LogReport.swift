@@ -2,12 +2,10 @@ package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// Incrementally parses the output of ``NodeTask/readLogs(_:)``, in chunks that may end anywhere.
-/// Lines that were truncated by a size limit or a lost connection are skipped. Those that no size
-/// limit explains are counted in ``unreadable``.
+/// A parser for the output of ``NodeTask/readLogs(_:)``, in chunks that may end anywhere. It skips
+/// truncated lines, and counts those that no size limit explains in ``unreadable``.
 package struct LogReport: Sendable {
-  /// The `source` line of the log-reading script's output, which has the exit status of reading the
-  /// journal or the container's log.
+  /// The exit status of reading the journal or the container's log.
   private struct SourceRecord: Codable, Hashable {
     static let kind = "source"
 
@@ -15,8 +13,7 @@ package struct LogReport: Sendable {
     @InRange<NodeNumbers.ExitStatus> var status: Int
   }
 
-  /// The `journal` line of the log-reading script's output, which has the node's time at the start
-  /// of that script.
+  /// The node's time at the start of the script.
   private struct HeadRecord: Codable, Hashable {
     static let kind = "journal"
 
@@ -31,31 +28,26 @@ package struct LogReport: Sendable {
   private var rest: [UInt8] = []
   private var isSkipping = false
   private var received = 0
-  /// This counts the lines read so far, whether or not they are log entries. Lines beyond
-  /// ``ReportText/lineLimit`` are not parsed.
+  /// The number of lines read so far, whether or not they are log entries.
   private var lines = 0
-  /// This is the start of the last line that was not a log entry.
   private var lastNonEntryLine: [UInt8] = []
   private var hasErrorOutput = false
-  /// This is the node's time when it started reading its logs, in seconds since 1970-01-01 00:00
-  /// UTC. It is nil until the node has reported it.
+  /// The node's time when it started reading its logs, in seconds since 1970.
   package private(set) var now: Int64?
-  /// Each message describes a journal or container log that could not be read.
+  /// One message for each journal or container log that could not be read.
   package private(set) var faults: [String] = []
-  /// This counts the journal lines that could not be parsed.
+  /// The number of journal lines that could not be parsed.
   package private(set) var unreadable = 0
-  /// This is true if the most recent line could not be parsed.
   private var isLastLineUnreadable = false
-  /// This is true if the log exceeded the byte limit, so that the oldest lines are missing.
+  /// Whether the log exceeded the byte limit, so that the oldest lines are missing.
   package private(set) var isTruncated = false
-  /// This is true if the script that reads the node's logs ran to completion.
+  /// Whether the script ran to its end.
   package private(set) var isComplete = false
 
-  /// Lines longer than this many bytes are skipped.
+  /// The length in bytes above which a line is skipped.
   static let lengthLimit = 1 << 20
 
-  /// This is the last line that was not a log entry, which is usually a program's error message. It
-  /// is empty if there was none.
+  /// The last line that was not a log entry, which is usually a program's error message.
   package var complaint: String {
     ReportText.tail(String(decoding: lastNonEntryLine, as: UTF8.self))
   }
@@ -74,16 +66,14 @@ package struct LogReport: Sendable {
     return (sorted(found, container: container), reading)
   }
 
-  /// Sorts entries oldest first. The journal's entries arrive newest first, and a container's
-  /// entries arrive oldest first.
+  /// Sorts entries oldest first. A container's arrive that way, but the journal's newest first.
   package static func sorted(_ found: [LogEntry], container: String?) -> [LogEntry] {
     let journal = found.filter { $0.unit != container }.reversed()
     return LogEntry.merged([Array(journal), found.filter { $0.unit == container }])
   }
 
-  /// Returns the output that the log-reading script would print on a node with these journal
-  /// entries and an empty container log. Pass nil for `journal` or `containerStatus` if that source
-  /// was not requested.
+  /// Returns the output that a node would print for this journal and an empty container log. Pass
+  /// nil for a source that was not requested.
   package static func text(now: Int64, journal: [LogEntry]?, containerStatus: Int?) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys
@@ -101,8 +91,7 @@ package struct LogReport: Sendable {
     return text + NodeReport.end
   }
 
-  /// Parses the next chunk of a node's log output, and returns the log entries that it completes,
-  /// in order of arrival.
+  /// Parses the next chunk, and returns the entries that it completes, in order of arrival.
   package mutating func feed(_ bytes: [UInt8]) -> [LogEntry] {
     var entries: [LogEntry] = []
     var from = bytes.startIndex
@@ -123,7 +112,6 @@ package struct LogReport: Sendable {
     return entries
   }
 
-  /// Throws a `step` error if lines beyond the line limit were left unparsed.
   package func checkLineLimit(advice: String = "") throws(ForgeError) {
     guard lines > ReportText.lineLimit else { return }
     throw ForgeError(

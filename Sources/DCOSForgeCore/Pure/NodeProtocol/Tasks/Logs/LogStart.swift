@@ -1,13 +1,11 @@
 import FoundationEssentials
 
 extension LogRequest.Start {
-  /// Parses a time in the formats of `journalctl --since`, and returns nil for any other text.
-  ///
-  /// The text itself is never sent to a node.
+  /// Parses a time in the formats of `journalctl --since`. The text is never sent to a node.
   ///
   /// A duration such as `10m`, `2h30m` or `1 day ago` counts back from the present. A point in time
   /// is in UTC, and may be a date, a date with a time, ISO 8601, a time of day, `@` followed by
-  /// seconds, `today` or `yesterday`. `now` is in seconds since 1970-01-01 00:00 UTC.
+  /// seconds, `today` or `yesterday`. `now` is in seconds since 1970.
   package init?(_ text: String, now: Int64) {
     let text = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     let midnight = now - now % 86400
@@ -29,7 +27,6 @@ extension LogRequest.Start {
     }
   }
 
-  /// This is the argument for `journalctl --since`.
   var journalctlArgument: String {
     switch self {
     case .secondsAgo(let seconds): "-\(seconds)s"
@@ -37,7 +34,6 @@ extension LogRequest.Start {
     }
   }
 
-  /// This is the argument for `docker logs --since`.
   var dockerLogsArgument: String {
     switch self {
     case .secondsAgo(let seconds): "\(seconds)s"
@@ -51,7 +47,7 @@ extension LogRequest.Start {
     return isNumber ? Int64(text) : nil
   }
 
-  /// This maps the supported units of systemd.time(7) to their length in seconds.
+  /// The supported units of systemd.time(7), with their lengths in seconds.
   private static let units: [String: Int64] = [
     "s": 1, "sec": 1, "second": 1, "seconds": 1, "m": 60, "min": 60, "minute": 60, "minutes": 60,
     "h": 3600, "hr": 3600, "hour": 3600, "hours": 3600, "d": 86400, "day": 86400, "days": 86400,

@@ -3,7 +3,7 @@ package import ForgeModel
 
 /// The unordered Mesos attributes of an agent.
 package struct AgentAttributes: Hashable, Sendable {
-  /// Each name maps to a set of values, because Mesos accepts a name more than once.
+  /// The values by name. Mesos accepts a name more than once.
   package var values: [String: Set<String>] = [:]
 
   /// Parses a value of `MESOS_ATTRIBUTES`.
@@ -30,14 +30,13 @@ package struct AgentAttributes: Hashable, Sendable {
 package struct AttributeRecord: Codable, Hashable, Sendable {
   static let kind = "attributes"
 
-  /// The agent gets this `MESOS_ATTRIBUTES` value at its next start.
+  /// The value of `MESOS_ATTRIBUTES` at the agent's next start.
   package var configured = ""
-  /// These are the agent's attributes that dcosforge last applied from the cluster file. dcosforge
-  /// 0.1.0 and earlier did not record them.
+  /// The attributes last applied from the cluster file. dcosforge 0.1.0 and earlier recorded none.
   package var applied: String?
-  /// This lists the attribute names in an unfinished change, separated by semicolons.
+  /// The attribute names in an unfinished change, separated by semicolons.
   package var pending: String?
-  /// This is the fault domain zone that dcosforge set, or empty if it set none.
+  /// The fault domain zone that dcosforge set, or empty if it set none.
   package var zone = ""
 
   package init() {}
@@ -46,22 +45,20 @@ package struct AttributeRecord: Codable, Hashable, Sendable {
 /// A request for one phase of changing an agent's attributes.
 package struct AttributeRequest: Hashable, Sendable {
   package enum Part: String, Sendable {
-    /// Records the requested attributes as a pending change, and starts an agent that an
-    /// interrupted change left stopped.
+    /// The recording of a pending change. It starts an agent that an interrupted change stopped.
     case begin
-    /// Restarts the agent with the requested attributes, under its existing ID.
+    /// A restart with the new attributes, under the existing ID.
     case extend
-    /// Kills the agent's tasks, and restarts it under a new ID with the requested attributes.
+    /// A restart with the new attributes under a new ID, which kills the agent's tasks.
     case replace
-    /// Records the requested attributes as applied, which finishes the change.
+    /// The recording of the attributes as applied.
     case end
   }
 
   package var part: Part
   package var role: NodeRole
   package var text: String
-  /// When the agent is restarted under a new ID (the `replace` phase), it gets this fault domain
-  /// zone. An empty string keeps the current zone.
+  /// The fault domain zone that `replace` gives the agent, or empty to keep the current one.
   package var zone = ""
 
   package init(_ part: Part, _ text: String, role: NodeRole) {

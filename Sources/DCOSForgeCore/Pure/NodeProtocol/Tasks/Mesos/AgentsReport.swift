@@ -18,30 +18,27 @@ extension NodeScript {
 /// The agents that the Mesos leader lists.
 package struct AgentsReport: Hashable, Sendable {
   package struct Agent: Hashable, Sendable {
-    /// The host name is the agent's IP address, because DC/OS disables Mesos's host name lookup.
+    /// The agent's IP address, because DC/OS disables Mesos's host name lookup.
     package var hostname: String
     package var id: String
-    /// An active agent is connected, and its resources are offered to frameworks.
+    /// Whether the agent is connected, and its resources are offered to frameworks.
     package var isActive: Bool
-    /// A deactivated agent gets no new tasks until an operator reactivates it.
+    /// Whether the agent gets no new tasks until it is reactivated.
     package var isDeactivated = false
-    /// This is the state of the agent's Mesos drain, or nil unless the agent is draining or
-    /// drained.
     package var drain: DrainState?
-    /// This is true if the agent has the `AGENT_DRAINING` capability, which Mesos 1.9 (DC/OS 2.0)
-    /// introduced.
+    /// Whether the agent has the `AGENT_DRAINING` capability of Mesos 1.9 (DC/OS 2.0) and later.
     package var canDrain = false
-    /// The attributes are sorted, and each has the form `NAME:VALUE`.
+    /// The sorted attributes, each as `NAME:VALUE`.
     package var attributes: [String] = []
     package var volumes: Set<PersistentVolume> = []
-    /// This is the agent's `MESOS_HOSTNAME`, or nil if that equals its address.
+    /// The agent's `MESOS_HOSTNAME`, or nil if that equals its address.
     package var customHostname: String?
-    /// The reason why the trial's task does not fit on the agent, or nil if it does.
+    /// The reason why the trial task does not fit on the agent, or nil if it does.
     package var shortage: String?
     package var cpus: Double
-    /// The agent offers this much memory, in MiB.
+    /// The memory that the agent offers, in MiB.
     package var memory: Double
-    /// The agent last registered at this time, in seconds since 1970.
+    /// The time of the last registration, in seconds since 1970.
     var registrationTime: Double?
 
     package init(hostname: String, id: String, isActive: Bool, cpus: Double, memory: Double) {
@@ -67,35 +64,29 @@ package struct AgentsReport: Hashable, Sendable {
 
   /// The state of a drain, as Mesos names it.
   package enum DrainState: String, Sendable {
-    /// The agent's tasks have not finished, or their schedulers have not acknowledged that they
-    /// did.
+    /// The state until all tasks have finished and their schedulers have acknowledged that.
     case draining = "DRAINING"
     case drained = "DRAINED"
   }
 
-  /// Describes whether an agent has joined the cluster.
+  /// An agent's progress in joining the cluster, with a description of what was observed.
   package enum Standing: Hashable, Sendable {
-    /// The Mesos leader lists the agent as active and with resources. The string describes that
-    /// listing for the operator.
+    /// The state of an agent that the leader lists as active and with resources.
     case joined(String)
-    /// The agent has not joined the cluster yet. The string tells the operator what was observed
-    /// instead.
     case notYet(String)
   }
 
-  /// The agents are sorted by host name. This is nil unless a leader that has recovered its
+  /// The agents, sorted by host name. The value is nil unless a leader that has recovered its
   /// registry returned a fully readable list.
   package let agents: [Agent]?
-  /// These agents' entries could be parsed, even if ``agents`` is nil because another entry was
-  /// malformed.
+  /// The entries that could be parsed, even if a malformed one makes ``agents`` nil.
   package private(set) var readable: [Agent] = []
   private let byHost: [String: [Agent]]
-  /// These are the host names of agents that were registered with an earlier leader, and have not
-  /// yet reregistered with this one.
+  /// The host names of agents that have not reregistered since the leader changed.
   package var awaited: [String] = []
-  /// This is the address of the leader that responded, or a description of the failure.
+  /// The address of the leader that responded, or a description of the failure.
   package var source: String
-  /// This is true if a Mesos master responded at all, even with an error.
+  /// Whether a Mesos master responded at all, even with an error.
   package private(set) var isFromMaster = false
 
   struct Answer: Decodable {
@@ -111,14 +102,14 @@ package struct AgentsReport: Hashable, Sendable {
         case reserved = "reserved_resources_full"
       }
       var id: String
-      /// The libprocess PID looks like `slave(1)@10.1.1.13:5051`.
+      /// The libprocess PID, such as `slave(1)@10.1.1.13:5051`.
       var pid: String?
       var hostname: String
       var attributes: [String: JSONValue]?
       var active: Bool
       var registered: Double?
       var reregistered: Double?
-      /// Only Mesos 1.9 and later report `deactivated` and `drain`.
+      /// A field that, like `drain`, only Mesos 1.9 and later report.
       var deactivated: Bool?
       var drain: Drain?
       var resources: MesosResources?
@@ -127,9 +118,8 @@ package struct AgentsReport: Hashable, Sendable {
       var capabilities: [String]?
       var reserved: [String: [ReservedResource]]?
 
-      /// This is the agent's IP address, taken from its libprocess PID, or its host name if the PID
-      /// has none. The PID is preferred because an operator may have changed the host name with
-      /// `MESOS_HOSTNAME`.
+      /// The IP address in the libprocess PID, or else the host name. The PID is preferred because
+      /// `MESOS_HOSTNAME` may have changed the host name.
       var address: String {
         let host = pid?.split(separator: "@").last?.prefix { $0 != ":" }
         return host.flatMap { IPv4Address($0) }?.description ?? hostname
@@ -148,13 +138,11 @@ package struct AgentsReport: Hashable, Sendable {
     }
     var entries: [Entry]
     var slaves: [Slave] { entries.compactMap(\.slave) }
-    /// These agents are in the master's registry but have not reregistered since a failover. Only
-    /// Mesos 1.2 and later report them.
+    /// The agents that have not reregistered since a failover. Mesos reports them since 1.2.
     var awaited: [Awaited]?
   }
 
-  /// These two names label the lines of script output that carry the Mesos leader's response to
-  /// `GET_MASTER` and its list of agents.
+  /// The kinds of the records with the responses to `GET_MASTER` and for the list of agents.
   private static let master = "master"
   private static let slaves = "slaves"
 
@@ -165,8 +153,6 @@ package struct AgentsReport: Hashable, Sendable {
     self.source = source
   }
 
-  /// Parses the output of ``NodeTask/listAgents(at:only:)``. Throws a `step` error if the output is
-  /// truncated.
   package init(
     _ result: CommandResult, at address: IPv4Address, on node: NodeName
   ) throws(ForgeError) {
@@ -216,14 +202,12 @@ package struct AgentsReport: Hashable, Sendable {
     awaited = answer.awaited?.compactMap(\.hostname) ?? []
   }
 
-  /// Returns the output that the agent-listing script would print for these responses of the Mesos
-  /// leader.
+  /// Returns the output that a master would print for these responses of the leader.
   package static func text(master proof: HTTPResult, slaves list: HTTPResult) -> String {
     NodeReport.line(master, proof) + NodeReport.line(slaves, list) + NodeReport.end
   }
 
-  /// Returns the agents at an address. There can be several, because a wiped node may still be
-  /// listed under its old ID.
+  /// Returns the agents at an address. A wiped node may also be listed under its old ID.
   package func agents(at address: IPv4Address) -> [Agent] {
     byHost[address.description, default: []]
   }
@@ -243,8 +227,6 @@ package struct AgentsReport: Hashable, Sendable {
       .map { $0.shortened(to: 80).escaped }
   }
 
-  /// Returns whether the agent at an address has joined the cluster, with a description of what was
-  /// observed.
   package func standing(of address: IPv4Address) -> Standing {
     guard agents != nil else { return .notYet(source) }
     let mine = self.agents(at: address)
@@ -264,8 +246,7 @@ package struct AgentsReport: Hashable, Sendable {
   }
 }
 
-/// The resources that an agent offers or a service uses. An amount is nil if Mesos reports an
-/// invalid number.
+/// The resources that an agent offers or a service uses. An invalid amount is nil.
 struct MesosResources: Decodable {
   private enum CodingKeys: String, CodingKey { case cpus, mem, disk }
 

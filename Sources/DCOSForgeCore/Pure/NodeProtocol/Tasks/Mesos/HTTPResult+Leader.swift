@@ -1,5 +1,5 @@
 extension HTTPResult {
-  /// This is the host that finally responded, after redirects.
+  /// The host that finally responded, after redirects.
   var host: String? {
     guard let start = url.firstRange(of: "//")?.upperBound else { return nil }
     let host = url[start...].prefix { $0 != ":" && $0 != "/" }

@@ -19,13 +19,12 @@ package struct MesosMetrics {
     init(from decoder: any Decoder) { value = try? Double(from: decoder) }
   }
 
-  /// This extended regular expression matches the metric names, whose slashes Mesos 1.5 escapes.
+  /// An extended regular expression for the metric names, whose slashes Mesos 1.5 escapes.
   static let pattern = Name.allCases.map(\.rawValue).joined(separator: "|")
     .replacing("/", with: #"\\?/"#)
 
   private let values: [String: Metric]
 
-  /// Returns nil if the request failed or the body is not a metrics snapshot.
   package init?(_ reading: HTTPResult) {
     guard reading.isGood, let values = ReportText.decode([String: Metric].self, from: reading.text)
     else { return nil }
@@ -34,35 +33,31 @@ package struct MesosMetrics {
 
   private subscript(name: Name) -> Double? { values[name.rawValue]?.value }
 
-  /// This tells whether the master was elected through ZooKeeper, and is nil if the metric is
-  /// missing.
+  /// Whether the master was elected through ZooKeeper, or nil if the metric is missing.
   package var isElected: Bool? { self[.elected].map { $0 == 1 } }
 
-  /// This is true if the master is elected and has read its registry, which requires a quorum of
-  /// masters. The timer `registrar/state_fetch_ms` has no value until then
-  /// (`src/master/registrar.cpp` of Apache Mesos).
+  /// Whether the master is elected and has read its registry, which requires a quorum. The timer
+  /// `registrar/state_fetch_ms` has no value until then (`src/master/registrar.cpp` of Mesos).
   package var isLeading: Bool { isElected == true && self[.registryFetch] != nil }
 
-  /// This is true if the master's own replica of the replicated log has caught up.
+  /// Whether the master's own replica of the replicated log has caught up.
   package var isLogRecovered: Bool { self[.logRecovered] == 1 }
 
-  /// This counts the agents that the leader lists as deactivated or disconnected.
+  /// The number of agents that the leader lists as deactivated or disconnected.
   package var inactiveAgents: Int { self[.inactiveAgents].flatMap(Int.init(exactly:)) ?? 0 }
 
-  /// This counts the active and inactive agents that the leader lists, and is nil if the metric is
-  /// missing.
+  /// The number of active and inactive agents that the leader lists.
   package var agents: Int? {
     self[.activeAgents].flatMap { Int(exactly: $0 + (self[.inactiveAgents] ?? 0)) }
   }
 
-  /// This counts the containers that the agent failed to launch, for example because of a wrong
-  /// image or URI.
+  /// The number of containers that failed to launch, for example from a wrong image or URI.
   package var launchErrors: Double { self[.launchErrors] ?? 0 }
 
-  /// This counts the tasks that failed under this leader because their executor exited.
+  /// The number of tasks that failed under this leader because their executor exited.
   package var executorExits: Double { self[.executorExits] ?? 0 }
 
-  /// This is true if the agent has detected a leader (`Slave::_registered` of Apache Mesos). Only
-  /// the leader's list of agents shows whether the agent was admitted.
+  /// Whether the agent has detected a leader (`Slave::_registered` of Apache Mesos). Only the
+  /// leader's list of agents shows whether the agent was admitted.
   package var isRegistered: Bool { self[.registered] == 1 }
 }

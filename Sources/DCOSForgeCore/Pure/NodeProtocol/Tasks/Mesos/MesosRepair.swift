@@ -1,32 +1,26 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// An operation that ``NodeTask/repairMesos(_:)`` performs, which prints a ``MaintenanceReport``
-/// unless noted otherwise.
+/// An operation of ``NodeTask/repairMesos(_:)``. Most print a ``MaintenanceReport``.
 package enum MesosRepair: Hashable, Sendable {
-  /// Prints the word `tasks` if the agent has tasks, and `reservations` if it has reserved
-  /// resources, without changing anything.
+  /// A read-only check that prints `tasks` and `reservations` for what the agent has.
   case inspectAgent
-  /// Lets an agent without tasks register with a new ID.
+  /// A reset that lets an agent without tasks register with a new ID.
   case resetAgent(NodeRole)
-  /// Archives a master's replica of Mesos's replicated log at ``archivePath``, while its Mesos
-  /// master is stopped.
+  /// The archiving of a stopped master's replica of the replicated log at ``archivePath``.
   case packLog
-  /// Replaces a master's empty replica of Mesos's replicated log with the archived copy at
-  /// ``archivePath``.
+  /// The replacement of a master's empty replica with the copy at ``archivePath``.
   case installLog
-  /// Deletes the archive of Mesos's replicated log from the node.
+  /// The deletion of the archive at ``archivePath``.
   case discardLog
-  /// Lists the persistent volumes on an agent's system disk, without changing anything. `mounts`
-  /// contains the data disks' mount points. The output is parsed as ``SystemVolumes``.
+  /// A read-only listing of the ``SystemVolumes``. `mounts` has the data disks' mount points.
   case listVolumes(mounts: [String])
-  /// Stops an agent, keeps it stopped across reboots, and archives its checkpoint at
-  /// ``checkpointPath``.
+  /// A stop that lasts across reboots, and archives the checkpoint at ``checkpointPath``.
   case saveAgent(NodeRole)
-  /// Undoes `saveAgent`, so that the agent runs again on the same system disk.
+  /// The reversal of `saveAgent`, so that the agent runs again on the same system disk.
   case resumeAgent(NodeRole)
-  /// Prepares an agent's new system disk for use with its old data disks, restoring the agent's
-  /// checkpoint from ``checkpointPath`` if that archive exists.
+  /// The setup of a new system disk for an agent's old data disks. It restores the checkpoint from
+  /// ``checkpointPath`` if that exists.
   case restoreAgent(mounts: [String])
 
   package static let checkpointPath = "/var/lib/dcosforge/checkpoint.tar"

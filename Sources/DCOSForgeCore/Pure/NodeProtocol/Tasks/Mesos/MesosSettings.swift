@@ -4,15 +4,13 @@ import ForgeSupport
 /// The quotas, weights and maintenance schedule that operators store in Mesos's registry. See
 /// `docs/operator-http-api.md` of Apache Mesos; `UPDATE_QUOTA` exists since Mesos 1.9.
 package struct MesosSettings: Hashable, Sendable {
-  /// This maps each role to a `QuotaConfig`, which includes limits, on Mesos 1.9 and later, and to
-  /// a `QuotaInfo` on earlier versions.
+  /// Each role's `QuotaConfig`, which includes limits, or its `QuotaInfo` before Mesos 1.9.
   private var quotas: [String: JSONValue] = [:]
   private var hasQuotaConfigs = false
   private var weights: [String: JSONValue] = [:]
   private var windows: [JSONValue] = []
 
-  /// One difference between a backup and the cluster, with the API calls that restore the backup's
-  /// value.
+  /// A difference between a backup and the cluster, with the calls that restore the backup's value.
   package struct Change: Hashable, Sendable {
     package var description: String
     package var calls: [OperatorCall]
@@ -31,7 +29,7 @@ package struct MesosSettings: Hashable, Sendable {
     windows = schedule?["windows"]?.items ?? []
   }
 
-  /// Parses the response to ``ClusterQuery/settings``. Throws a `step` error if it is incomplete.
+  /// Parses the response to ``ClusterQuery/settings``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Mesos"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -47,9 +45,8 @@ package struct MesosSettings: Hashable, Sendable {
     self = settings
   }
 
-  /// Returns the changes that restore these backed-up Mesos settings on a cluster whose current
-  /// settings are `live`. Roles that only `live` has are left unchanged, as are machines that it
-  /// already schedules for maintenance.
+  /// Returns the changes that restore these settings on a cluster that has `live`. Roles that only
+  /// `live` has are left unchanged, as are machines that it already schedules for maintenance.
   package func changes(to live: MesosSettings) -> [Change] {
     var changes: [Change] = []
     for (role, quota) in quotas.sorted(by: { $0.key < $1.key }) where live.quotas[role] != quota {

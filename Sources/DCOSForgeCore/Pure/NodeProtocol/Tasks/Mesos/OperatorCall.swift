@@ -5,20 +5,17 @@ internal import FoundationEssentials
 /// `docs/operator-http-api.md` of Apache Mesos. `MARK_AGENT_GONE` requires Mesos 1.5 (DC/OS 1.11),
 /// and `DRAIN_AGENT` and `REACTIVATE_AGENT` require Mesos 1.9 (DC/OS 2.0).
 package enum OperatorCall: Hashable, Sendable {
-  /// Kills the agent's tasks, honoring their grace periods. The agent then gets no new tasks until
-  /// it is reactivated.
+  /// A drain, which kills the agent's tasks, honoring their grace periods. The agent then gets no
+  /// new tasks until it is reactivated.
   case drain(agent: String)
-  /// Removes the agent from the cluster permanently. A connected agent kills its tasks immediately.
+  /// The agent's permanent removal. A connected agent kills its tasks immediately.
   case markGone(agent: String)
-  /// Lets a drained agent run tasks again.
   case reactivate(agent: String)
-  /// Changes a quota, a weight or the maintenance schedule, with a body built by ``MesosSettings``.
+  /// A change of a quota, a weight or the maintenance schedule, built by ``MesosSettings``.
   case update(body: String)
 
-  /// This label marks the output line in which the master prints the operator API's response.
   private static let record = "operator"
 
-  /// This is the agent's ID, or empty if the call does not concern an agent.
   package var agent: String {
     switch self {
     case .drain(let agent), .markGone(let agent), .reactivate(let agent): agent
@@ -51,27 +48,24 @@ package enum OperatorCall: Hashable, Sendable {
     return (try? encoder.encode(body)).map { String(decoding: $0, as: UTF8.self) } ?? ""
   }
 
-  /// Returns a shell script that posts this operator API call to a master, which redirects it to
-  /// the leader.
+  /// Returns a script that posts the call to a master, which redirects it to the leader.
   func script(at address: IPv4Address) -> NodeScript {
     .requests(
       [(Self.record, "http://\(address):5050/master/api/v1", body)], PackageResources.call_mesos_sh)
   }
 
-  /// Returns the output that a master would print for this response of the Mesos operator API.
+  /// Returns the output that a master would print for this response.
   package static func text(_ answer: HTTPResult) -> String {
     NodeReport.line(record, answer) + NodeReport.end
   }
 
-  /// Mesos rejects a call with one of these messages if the agent's state has changed since it was
-  /// listed.
+  /// The messages with which Mesos rejects a call if the agent changed since it was listed.
   private static let staleStateMessages = [
     "Unknown agent", "Agent is not deactivated", "Agent is still in the DRAINING state",
   ]
 
-  /// Throws unless the master accepted the call. The error's category is `refused` if a retry
-  /// cannot succeed, and `step` otherwise. Returns false if the agent to be marked gone is not in
-  /// the registry.
+  /// Throws unless the master accepted the call; the error is `refused` if a retry cannot succeed.
+  /// Returns false if the agent to be marked gone is not in the registry.
   @discardableResult
   package func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) -> Bool {
     let action = "calling the Mesos master"

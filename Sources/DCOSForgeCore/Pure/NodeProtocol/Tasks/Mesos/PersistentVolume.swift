@@ -1,16 +1,16 @@
 import ForgeSupport
 
 package struct PersistentVolume: Hashable, Sendable {
-  /// This is the address of the volume's agent.
+  /// The address of the volume's agent.
   package var agent: String
-  /// This is the volume's Mesos persistence ID, which is unique only on its agent.
+  /// The Mesos persistence ID, which is unique only on its agent.
   package var id: String
 
-  /// The volume is reserved for this Mesos role.
+  /// The Mesos role that the volume is reserved for.
   package var role = ""
-  /// This is the volume's size in MiB, the unit in which Mesos counts disk space.
+  /// The size in MiB.
   package var size: Double?
-  /// This is false if the volume is on a MOUNT or PATH disk.
+  /// Whether the volume is in the work directory, rather than on a MOUNT or PATH disk.
   package var isInWorkDirectory = true
 
   package init(agent: String, id: String) {
@@ -18,16 +18,15 @@ package struct PersistentVolume: Hashable, Sendable {
     self.id = id
   }
 
-  /// This is the Marathon app that owns the volume, or nil if another framework owns it. Marathon's
-  /// volume IDs are `APP#CONTAINER-PATH#UUID`, with `_` for each `/` of the app's path, which
-  /// itself cannot contain `_` (`LocalVolumeId.scala`, `PathId.scala`).
+  /// The Marathon app that owns the volume, or nil if another framework does. Marathon's volume IDs
+  /// are `APP#CONTAINER-PATH#UUID`, with `_` for each `/` of the app's path, which itself cannot
+  /// contain `_` (`LocalVolumeId.scala`, `PathId.scala`).
   package var app: String? {
     let parts = id.split(separator: "#")
     return parts.count == 3 ? "/" + parts[0].replacing("_", with: "/") : nil
   }
 
-  /// Compares only the agent and the ID, so that a volume is equal no matter which server described
-  /// it.
+  /// Compares only the agent and the ID, so that it does not matter which server described them.
   package static func == (one: Self, other: Self) -> Bool {
     one.agent == other.agent && one.id == other.id
   }
@@ -80,8 +79,7 @@ extension [String: [ReservedResource]] {
 }
 
 extension Set<PersistentVolume> {
-  /// The names of the volumes' apps, or the IDs of other frameworks' volumes, as a VM's metadata
-  /// records them: at most 50, without spaces.
+  /// The volumes' apps, or the IDs of other frameworks' volumes, as a VM's metadata records them.
   package var owners: [String] {
     let names = map { ($0.app ?? $0.id).shortened(to: 120).escaped.replacing(" ", with: "_") }
     return Array(Set<String>(names).sorted().prefix(50))

@@ -1,6 +1,6 @@
 package import ForgeModel
 
-/// An instance of a Marathon app or pod that has persistent volumes, which tie it to one agent.
+/// An instance of a Marathon app or pod whose persistent volumes tie it to one agent.
 package struct ResidentInstance: Hashable, Sendable {
   /// The ID of the app's task, or of the pod's instance.
   package var id: String
@@ -75,8 +75,7 @@ package struct ResidentsReport: Hashable, Sendable {
 
   package var instances: [ResidentInstance]
 
-  /// Parses the output of ``NodeTask/releaseInstances(_:at:)``. Throws a `step` error unless
-  /// Marathon has listed both its tasks and its pods.
+  /// Parses the output of ``NodeTask/releaseInstances(_:at:)``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let name = node.name.description

@@ -1,36 +1,28 @@
 package import ForgeModel
 import ForgeSupport
 
-/// A DC/OS package on the source node, from which an installer is being rebuilt, compared with the
-/// same package on a second node. Nodes keep no checksums of their packages, so only the comparison
-/// reveals a manual edit.
+/// A DC/OS package for a recovered installer, compared between its source and a second node. Nodes
+/// keep no checksums of their packages, so only the comparison reveals a manual edit.
 package struct ComparedPackage: Sendable {
   package let id: PackageID
   let info: PackageListing.Info
-  /// These paths of the package are not copied into the DC/OS installer being reconstructed from a
-  /// node. The node wrote them after the installation, so they may hold the cluster's data.
+  /// The paths not to copy. The node wrote them after the installation, so they may hold the
+  /// cluster's data.
   private var excluded: [String] = []
-  /// This is the total size, in bytes, of the package's files that are copied into the DC/OS
-  /// installer being reconstructed from a node.
+  /// The total size of the copied files, in bytes.
   package private(set) var size: Int64 = 0
   private var entryCount = 0
-  /// This digest covers the path and content of every file of the package that is copied into the
-  /// DC/OS installer being reconstructed from a node.
+  /// A digest of the path and content of every copied file.
   package private(set) var digest = SHA256Sum(hashing: [])
 
-  /// These files of the package may have been edited since DC/OS installed them on the node that
-  /// they are copied from. Each is listed as `PACKAGE/PATH`.
+  /// The files that may have been edited on the source node, as `PACKAGE/PATH`.
   package private(set) var suspect: [String] = []
-  /// These files of the package were changed or added only on the node that is used for comparison,
-  /// not on the node that it is copied from. Each is listed as `PACKAGE/PATH`.
+  /// The files that were changed or added only on the second node, as `PACKAGE/PATH`.
   package private(set) var changedElsewhere: [String] = []
-  /// These files of the package are not copied into the DC/OS installer being reconstructed from a
-  /// node, and are listed as `PACKAGE/PATH`. Python's caches are left out too, but not listed.
+  /// The files that are not copied, as `PACKAGE/PATH`. Python's caches are not listed.
   package private(set) var leftOut: [String] = []
 
-  /// Compares a package's files on the node that they are copied from with those on a second node,
-  /// to find manual edits. Without a second node, every file that was written after the
-  /// installation counts as possibly edited.
+  /// Compares two listings. Without `second`, every file written after the installation is suspect.
   package init(_ id: PackageID, source: PackageListing, second: PackageListing?) {
     self.id = id
     info = source.info
@@ -69,8 +61,7 @@ package struct ComparedPackage: Sendable {
     digest = SHA256Sum(hash)
   }
 
-  /// Returns whether the path is one that running services write to, such as the caches, logs and
-  /// dumps of Python, Admin Router's nginx and dcos-net.
+  /// Returns whether services such as Python, Admin Router and dcos-net write to the path.
   private static func isState(_ path: String) -> Bool {
     let parts = path.split(separator: "/")
     let words = parts.last?.split(separator: ".") ?? []
@@ -80,8 +71,8 @@ package struct ComparedPackage: Sendable {
       || parts.contains { ["__pycache__", "log", "logs"].contains($0) || $0.hasSuffix("_temp") }
   }
 
-  /// This is the request for a tar archive of the package without its excluded paths. Its size
-  /// limit allows 16 KiB per entry for tar's headers and long names.
+  /// The request for a tar archive without the excluded paths. Its size limit allows 16 KiB per
+  /// entry for tar's headers and long names.
   package var archive: PackageRequest {
     .archive(id, excluding: excluded, limit: Int(size) + (entryCount + 64) << 14)
   }

@@ -2,33 +2,30 @@ package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// The DC/OS build that a node runs: the version, commit, bootstrap ID and packages that its
-/// installer contained.
+/// The version, commit, bootstrap ID and packages of the installer that a node's DC/OS came from.
 package struct DCOSBuild: Hashable, Sendable {
   private struct Record: Codable {
     static let kind = "build"
     var isExchanging: Bool
-    /// This is the content of the node's `dcos-version.json`.
+    /// The content of `dcos-version.json`.
     var about: String
-    /// This is the line of `expanded.config.json` that contains `package_ids`.
+    /// The line of `expanded.config.json` that contains `package_ids`.
     var packages: String
   }
 
-  /// These packages are not counted as part of the build, because `dcos_generate_config.sh` creates
-  /// them for each cluster, and they contain that cluster's secrets and check programs.
+  /// The packages that are not part of the build. `dcos_generate_config.sh` creates them for each
+  /// cluster, and they contain its secrets and check programs.
   private static let generated = ["dcos-config", "dcos-metadata", "custom-check-bins"]
-  /// A node may report at most this many packages. DC/OS has about 90.
+  /// The most packages that a node may report. DC/OS has about 90.
   private static let packageLimit = 200
 
   package let version: DCOSVersion
   package let commit: String
   package let bootstrapID: String
-  /// These are the DC/OS packages, in the order in which the installer lists them.
+  /// The packages, in the installer's order.
   package let packages: [PackageID]
 
-  /// Parses the output of the script that reads a node's DC/OS version and package list. Throws a
-  /// `refused` error if the node is in the middle of an upgrade, and a `step` error for any other
-  /// failure.
+  /// Parses the output of ``PackageRequest/build``. It refuses a node in the middle of an upgrade.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the DC/OS build"
     let name = node.description
@@ -62,8 +59,7 @@ package struct DCOSBuild: Hashable, Sendable {
     packages = ids.filter { !Self.generated.contains($0.name) }
   }
 
-  /// Returns the output that a node with this DC/OS release and these packages would print when
-  /// asked for its build.
+  /// Returns the output that a node with this version and these packages would print.
   package static func text(release: String, packages: [String]) -> String {
     let about = #"{"version": "\#(release)", "dcos-image-commit": "c0", "bootstrap-id": "b0"}"#
     let list = packages.map { #"\"\#($0)\""# }.joined(separator: ", ")
@@ -74,8 +70,7 @@ package struct DCOSBuild: Hashable, Sendable {
 }
 
 extension ForgeError {
-  /// Returns the refusal to rebuild an installer from a node's packages during an unfinished
-  /// upgrade, when the result could be of either DC/OS version.
+  /// Returns the refusal to recover an installer that could be of either DC/OS version.
   package static func unfinishedUpgrade(_ observed: String, on subject: String) -> ForgeError {
     ForgeError(
       .refused, "an upgrade is unfinished", on: subject, observed: observed,

@@ -7,18 +7,16 @@ package struct PackageListing: Sendable {
   private struct Record: Decodable {
     static let kind = "package"
     var info: Data
-    /// This lists the package's files, each as three NUL-terminated fields: `WRITTEN TYPE MODE
-    /// SIZE`, the path, and the link target. `WRITTEN` shows whether the file was modified after
-    /// the package was unpacked.
+    /// The files, each as three NUL-terminated fields: `WRITTEN TYPE MODE SIZE`, the path, and the
+    /// link target. `WRITTEN` shows whether the file was modified after unpacking.
     var entries: Data
-    /// This is the output of `sha256sum` for the package's files.
+    /// The output of `sha256sum`.
     var sums: Data
   }
 
   /// The content of a DC/OS package's `pkginfo.json`.
   struct Info: Decodable {
-    /// A package dependency, written as a name, an ID, or an object with a name and a variant
-    /// (`expand_require` in pkgpanda).
+    /// A name, an ID, or an object with a name and a variant (`expand_require` in pkgpanda).
     struct Requirement: Decodable {
       let name: String
 
@@ -37,25 +35,21 @@ package struct PackageListing: Sendable {
   }
 
   struct Entry: Sendable {
-    /// This combines the entry's type, mode, and checksum or link target. It is nil for a file that
-    /// cannot be read.
+    /// The type, mode, and checksum or link target, or nil for a file that cannot be read.
     var content: String?
     var isDirectory: Bool
     var size: Int64
-    /// This is true if the file was modified after its DC/OS package was unpacked on the node.
+    /// Whether the file was modified after its package was unpacked.
     var isWritten: Bool
   }
 
-  /// A node may report a file size of at most this many bytes. The limit exceeds the size of any
-  /// DC/OS file, yet is small enough that summing sizes cannot overflow.
+  /// The largest file size in bytes: above any DC/OS file, yet too small for sums to overflow.
   private static let sizeLimit: Int64 = 1 << 36
 
   let info: Info
-  /// The entries are keyed by their path within the package.
+  /// The entries by their path within the package.
   private(set) var entries: [String: Entry] = [:]
 
-  /// Parses the output of the script that lists one package's files on a node. Throws a `refused`
-  /// error if the node lacks the package, and a `step` error for any other failure.
   package init(_ result: CommandResult, of id: PackageID, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "listing \(id)", on: node.description)
     guard let record = report.records(Record.kind, as: Record.self).last,
@@ -87,8 +81,7 @@ package struct PackageListing: Sendable {
     }
   }
 
-  /// Parses sha256sum's lines of the form `SUM ./PATH` into checksums by path. A leading backslash
-  /// means that the path contains escapes.
+  /// Parses sha256sum's `SUM ./PATH` lines. A leading backslash marks a path with escapes.
   private static func sums(in output: [UInt8]) -> [String: String] {
     var sums: [String: String] = [:]
     for line in output.split(separator: 0x0A) {

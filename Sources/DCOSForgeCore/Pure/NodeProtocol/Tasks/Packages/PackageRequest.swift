@@ -3,8 +3,7 @@ package struct PackageID: Hashable, Sendable, CustomStringConvertible {
   package let description: String
   package let name: String
 
-  /// Validates the ID by the rules of pkgpanda/__init__.py, which also ensure that it is a single
-  /// path component.
+  /// Validates the ID by the rules of pkgpanda/__init__.py, which make it one path component.
   package init?(_ text: String) {
     let parts = text.split(separator: "--", omittingEmptySubsequences: false)
     func consistsOfAllowedCharacters(_ part: Substring, _ punctuation: String) -> Bool {
@@ -21,18 +20,15 @@ package struct PackageID: Hashable, Sendable, CustomStringConvertible {
     name = String(parts[0])
   }
 
-  /// This is the archive's path both inside an installer and on the bootstrap node's web server.
+  /// The archive's path, both inside an installer and on the bootstrap node's web server.
   package var archivePath: String { "packages/\(name)/\(self).tar.xz" }
 }
 
 /// A request to read a node's DC/OS packages.
 package enum PackageRequest: Hashable, Sendable {
-  /// Reads the version, commit, bootstrap ID and package list of the DC/OS build that the node
-  /// runs.
   case build
-  /// Lists the files of a package that is installed on the node.
   case files(PackageID)
-  /// Reads a package's files from the node as a tar archive of at most `limit` bytes.
+  /// A tar archive of a package, of at most `limit` bytes.
   case archive(PackageID, excluding: [String], limit: Int)
 
   var script: NodeScript {
@@ -47,8 +43,7 @@ package enum PackageRequest: Hashable, Sendable {
       files: [PackageResources.read_packages_sh])
   }
 
-  /// This is the most output, in bytes, that the node may send for this request. A file listing of
-  /// 64 MiB covers about 200,000 files.
+  /// The most bytes that the node may send. A listing of 64 MiB covers about 200,000 files.
   var outputLimit: Int {
     switch self {
     case .build: 1 << 20

@@ -1,23 +1,18 @@
 package import ForgeModel
 import ForgeSupport
 
-/// Generates the shell script at the start of a `dcos_generate_config.sh` that was rebuilt from a
-/// node's packages.
+/// The script at the start of a `dcos_generate_config.sh` that is rebuilt from a node's packages.
 package struct RecoveredInstaller: Sendable {
-  /// Every installer that was rebuilt from a node's packages starts with this text (see
-  /// docs/formats.md).
+  /// The text with which every recovered installer starts (see docs/formats.md).
   private static let marker = "#!/bin/bash\n# Recovered installer, format 1, of DC/OS "
 
-  /// This package contains DC/OS's configuration generator and pkgpanda.
+  /// The package with DC/OS's configuration generator and pkgpanda.
   private static let generator = "dcos-image"
 
   package let build: DCOSBuild
-  /// The bootstrap archive contains these packages, which are DC/OS's configuration generator and
-  /// all its dependencies.
+  /// The packages of the bootstrap archive: the generator and all its dependencies.
   private var core: [ComparedPackage] = []
 
-  /// Selects DC/OS's configuration generator and its dependencies from a node's `packages`. Throws
-  /// a `refused` error if one of them is missing.
   package init(
     _ build: DCOSBuild, _ packages: [ComparedPackage], on node: NodeName
   ) throws(ForgeError) {
@@ -37,17 +32,15 @@ package struct RecoveredInstaller: Sendable {
     }
   }
 
-  /// Returns the DC/OS version from the start of an installer that was rebuilt from a node's
-  /// packages, or nil for any other file.
+  /// Returns the DC/OS version of a recovered installer, or nil for any other file.
   package static func version(ofFile head: [UInt8]) -> DCOSVersion? {
     guard head.starts(with: marker.utf8) else { return nil }
     let text = head.dropFirst(marker.utf8.count).prefix { $0 != 0x0A }
     return DCOSVersion(String(decoding: text, as: UTF8.self))
   }
 
-  /// Returns the shell script at the start of the recovered installer file, up to and including the
-  /// line `#EOF#`. `payload` is the checksum of the `SHA256SUMS` file in the archive that follows
-  /// the script.
+  /// Returns the script, up to and including the line `#EOF#`. `payload` is the checksum of the
+  /// `SHA256SUMS` file in the archive that follows the script.
   package func script(origin: String, payload: SHA256Sum) -> String {
     // The environment is rebuilt like env_header in pkgpanda/__init__.py, because the node's own
     // file may have the operator's additions.

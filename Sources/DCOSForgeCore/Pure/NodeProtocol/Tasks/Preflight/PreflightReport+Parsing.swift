@@ -10,8 +10,7 @@ extension PreflightReport {
     ("PASS", .passed), ("FAIL", .failed), ("WARNING", .warning),
   ]
 
-  /// Parses the output of `dcos_install.sh --preflight-only`. It handles both line formats, checks
-  /// that started but did not finish, and an exit status that the lines do not explain.
+  /// Parses the output of `dcos_install.sh --preflight-only`.
   static func parse(_ run: RunRecord, for installation: Installation) -> [PreflightFinding] {
     var findings: [PreflightFinding] = []
     for line in ReportText.lines(run.text.cleaned) {
@@ -22,8 +21,7 @@ extension PreflightReport {
     return findings.map { $0.withFix(for: installation) }
   }
 
-  /// Returns a finding if `dcos_install.sh --preflight-only` timed out, exited early, or failed
-  /// without reporting a failed check.
+  /// Returns a finding if the run timed out, exited early, or failed without a failed check.
   private static func ending(
     _ run: RunRecord, _ findings: [PreflightFinding]
   ) -> [PreflightFinding] {
@@ -88,8 +86,7 @@ extension PreflightReport {
     return nil
   }
 
-  /// Normalizes a check's name by removing the leading "if" and trailing colons, and by spelling
-  /// ports as dcosforge's own checks do.
+  /// Normalizes a check's name, and spells ports as dcosforge's own checks do.
   private static func name(_ text: Substring) -> String {
     var name = ReportText.trimmed(text)
     while name.hasSuffix(":") { name.removeLast() }
@@ -101,7 +98,6 @@ extension PreflightReport {
     return name
   }
 
-  /// Returns the value that follows a preflight check's PASS or FAIL, without its parentheses.
   private static func detail(_ text: Substring) -> String {
     let detail = ReportText.trimmed(text)
     guard detail.hasPrefix("("), detail.hasSuffix(")") else { return detail }
@@ -109,7 +105,6 @@ extension PreflightReport {
   }
 }
 
-/// Creates findings for dcosforge's own checks, and adds fixes to the installer's findings.
 extension PreflightFinding {
   static let installedAlready = "DC/OS is already installed"
   static let wipe =
@@ -120,14 +115,13 @@ extension PreflightFinding {
   static let startDocker =
     "start Docker (`systemctl start docker`) and see `journalctl -u docker` if it does not stay up"
 
-  /// This maps each command that the preflight requires to the CentOS 7 package that provides it.
+  /// The CentOS 7 package of each command that the preflight requires.
   private static let packages = [
     "bash": "bash", "curl": "curl", "docker": "docker-ce", "ifconfig": "net-tools",
     "ipset": "ipset", "ping": "iputils", "systemd": "systemd", "systemd-notify": "systemd",
     "tar": "tar", "unzip": "unzip", "xz": "xz",
   ]
 
-  /// Creates the finding for a required port that is already in use.
   init(port: RequiredPort, holders: [ListeningSocket]) {
     let names = holders.map(\.program).filter { !$0.isEmpty }
     let sockets = holders.map { "\($0.transport.rawValue) \($0.address):\($0.port)" }
@@ -142,7 +136,6 @@ extension PreflightFinding {
       code: port.number == 53 ? .port53Taken : nil)
   }
 
-  /// Creates the finding for a path that would break the installation.
   init(path: PreflightReport.PathRecord) {
     switch path.fault {
     case "noexec":
@@ -161,7 +154,6 @@ extension PreflightFinding {
     }
   }
 
-  /// Returns a copy with a suggested fix, unless the check passed or already has one.
   func withFix(for installation: Installation) -> PreflightFinding {
     guard state != .passed, fix.isEmpty else { return self }
     var finding = self

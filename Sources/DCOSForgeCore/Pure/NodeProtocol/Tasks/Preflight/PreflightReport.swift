@@ -5,21 +5,21 @@ package import ForgeModel
 package struct PreflightFinding: Hashable, Sendable {
   package enum State: String, Sendable {
     case passed
-    /// The check found something worth knowing, but the installation of DC/OS continues.
+    /// A finding worth knowing that does not stop the installation.
     case warning
-    /// The check failed, so installing DC/OS would fail or leave a broken node.
+    /// A finding that would make the installation fail or leave a broken node.
     case failed
   }
 
-  /// This names the check, such as `port 53 (dcos-net)` or `docker is installed and in PATH`.
+  /// The check's name, such as `port 53 (dcos-net)` or `docker is installed and in PATH`.
   package var check: String
   package var state: State
-  /// This is the value that the preflight check found on the node.
+  /// The value that the check found.
   package var detail: String
-  /// This says how to fix the problem, and is empty if no fix is needed or known.
+  /// The way to fix the problem, or empty if none is needed or known.
   package var fix: String
-  /// This code classifies the problem. It is normally set only for dcosforge's own checks, because
-  /// the installer's failures are recognized by their text.
+  /// The known fault, normally set only for dcosforge's own checks. The installer's failures are
+  /// recognized by their text.
   package var code: FaultCode?
 
   package init(
@@ -35,21 +35,18 @@ package struct PreflightFinding: Hashable, Sendable {
 
 /// The results of DC/OS's preflight and of dcosforge's own checks on one node.
 package struct PreflightReport: Hashable, Sendable {
-  /// The installer's findings come first, in its order, followed by dcosforge's own.
+  /// The installer's findings in its order, followed by dcosforge's own.
   package var findings: [PreflightFinding]
-  /// This is true if DC/OS is already installed or being installed on the node with the wanted
-  /// role, so that the checks for a fresh node do not apply.
+  /// Whether DC/OS is installed or being installed with the wanted role, so no checks apply.
   package var isInstalled: Bool
 
   package var failures: [PreflightFinding] { findings.filter { $0.state == .failed } }
 
-  /// The result of `dcos_install.sh --preflight-only`, as a node reports it in a JSON line of kind
-  /// `preflight`.
+  /// The result of `dcos_install.sh --preflight-only`.
   package struct RunRecord: Codable, Hashable, Sendable {
     static let kind = "preflight"
 
-    /// This is the exit status of DC/OS's preflight, which is the number of failed checks, or 1 if
-    /// a check aborted it.
+    /// The exit status: the number of failed checks, or 1 if a check aborted the preflight.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     package var text: String
     package var error: String
@@ -61,7 +58,7 @@ package struct PreflightReport: Hashable, Sendable {
     }
   }
 
-  /// The output of `ss -lntup`, as a node reports it in a JSON line of kind `sockets`.
+  /// The output of `ss -lntup`.
   package struct SocketsRecord: Codable, Hashable, Sendable {
     static let kind = "sockets"
 
@@ -70,13 +67,12 @@ package struct PreflightReport: Hashable, Sendable {
     package init(text: String) { self.text = text }
   }
 
-  /// A path that would break the installation of DC/OS, as a node reports it in a JSON line of kind
-  /// `path`.
+  /// A path that would break the installation.
   package struct PathRecord: Codable, Hashable, Sendable {
     static let kind = "path"
 
     package var path: String
-    /// The value is `leftover` for files of an earlier installation, `noexec` for a mount that
+    /// The problem: `leftover` for files of an earlier installation, `noexec` for a mount that
     /// forbids execution, or `network-manager` for NetworkManager's unit file.
     package var fault: String
 
@@ -86,13 +82,10 @@ package struct PreflightReport: Hashable, Sendable {
     }
   }
 
-  /// The preflight script prints the state of the node's DC/OS installation in a JSON line of this
-  /// kind.
+  /// The kind of the record about the DC/OS installation.
   private static let installation = "installation"
 
-  /// Parses the output of ``NodeTask/preflight(_:)``. Throws a `step` error if the script failed,
-  /// its output is truncated, or the correct installer could not be downloaded. Failed checks are
-  /// not thrown, but listed in ``failures``.
+  /// Parses the output of ``NodeTask/preflight(_:)``. Failed checks are not thrown but listed.
   package init(
     _ result: CommandResult, for installation: Installation, on node: NodeName
   ) throws(ForgeError) {
@@ -147,9 +140,8 @@ package struct PreflightReport: Hashable, Sendable {
     self.isInstalled = isInstalled
   }
 
-  /// Returns the output that the preflight script would print on a node for these results. The
-  /// script prints only `state` if DC/OS is installed, and runs no checks if the installer download
-  /// failed.
+  /// Returns the output that a node would print for these results. It prints only `state` if DC/OS
+  /// is installed, and runs no checks if the download failed.
   package static func text(
     _ state: InstallationRecord, installer: FetchedInstaller? = nil, run: RunRecord? = nil,
     sockets: SocketsRecord? = nil, paths: [PathRecord] = []
@@ -161,8 +153,7 @@ package struct PreflightReport: Hashable, Sendable {
     return text + paths.map { NodeReport.line(PathRecord.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// Adds dcosforge's own findings about ports in use. They name the owning process, and replace
-  /// the installer's finding for the same port.
+  /// Replaces the installer's findings about ports in use with ones that name the process.
   private static func merge(
     _ findings: [PreflightFinding], ports: [ListeningSocket], for installation: Installation
   ) -> [PreflightFinding] {

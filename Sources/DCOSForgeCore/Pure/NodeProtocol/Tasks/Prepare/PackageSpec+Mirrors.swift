@@ -13,9 +13,9 @@ extension PackageSpec {
       + (repositories.isEmpty ? "\n" : ", and add your own repositories to it\n") + mirrorBlock
   }
 
-  /// This block for the cluster file lists alternative mirrors. It refers to local GPG keys,
-  /// because the image ships CentOS's key and `yum.sh` writes Docker's. Docker's own host stays in
-  /// the list, because only CentOS's host may have failed.
+  /// A block for the cluster file with other mirrors. It refers to local GPG keys, because the
+  /// image ships CentOS's key and `yum.sh` writes Docker's. Docker's own host stays in the list,
+  /// because only CentOS's host may have failed.
   private var mirrorBlock: String {
     func entry(_ id: String, _ sites: [String], _ path: String, key: String) -> [String] {
       let urls: [String] = sites.map { "https://\($0)/\(path)" }

@@ -2,29 +2,26 @@ package import ForgeModel
 
 /// The prerequisites that ``NodeTask/prepare(_:)`` checked and fixed.
 package struct PrepareReport: Hashable, Sendable {
-  /// These are the node's DC/OS prerequisites, in the order in which they were checked.
+  /// The prerequisites, in the order in which they were checked.
   package var items: [PrerequisiteRecord]
 
   package init(items: [PrerequisiteRecord]) {
     self.items = items
   }
 
-  /// Parses the output of the script that installs DC/OS's prerequisites on a node. Throws a `step`
-  /// error if the script failed or its output is truncated. Prerequisites that could not be fixed
-  /// are not thrown but listed in ``items``, and ``failure(on:packages:)`` turns them into an
-  /// error.
+  /// Parses the script's output. Unmet prerequisites are left to ``failure(on:packages:)``.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     items = try NodeReport(result, of: "preparing the node", on: node.description)
       .records(PrerequisiteRecord.kind)
   }
 
-  /// Returns the text that a node prints when it reports these prerequisites.
+  /// Returns the output that a node would print for these prerequisites.
   package static func text(_ items: [PrerequisiteRecord]) -> String {
     items.map { NodeReport.line(PrerequisiteRecord.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// Returns an error for the prerequisites that are still unmet, or nil if all are met. A yum
-  /// failure is retryable, because a mirror may have caused it.
+  /// Returns an error for unmet prerequisites. A yum failure is retryable, as a mirror may be at
+  /// fault.
   package func failure(on node: NodeName, packages: PackageSpec? = nil) -> ForgeError? {
     let bad = items.filter(\.needsFix)
     guard let first = bad.first else { return nil }
@@ -54,7 +51,6 @@ package struct PrepareReport: Hashable, Sendable {
     "mounts": .exhibitorNoexec, "ipv6": .netIPv6Off,
   ]
 
-  /// Returns the remedy for an unmet prerequisite.
   static func remedy(for item: String, on node: NodeName) -> Remedy {
     switch item.hasPrefix("package:") ? "repositories" : item {
     case "cgroups":

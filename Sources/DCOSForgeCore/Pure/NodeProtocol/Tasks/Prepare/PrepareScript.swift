@@ -14,8 +14,6 @@ extension NodeScript {
 }
 
 extension Preparation {
-  /// These shell variables are passed to the node scripts that check and install DC/OS's
-  /// prerequisites.
   var variables: [(name: String, value: NodeScript.Value)] {
     let needed = Prerequisites.packages(for: self)
     let repositories = packages.repositories
@@ -37,8 +35,7 @@ extension Preparation {
 }
 
 extension ProxySpec {
-  /// Returns the shell variables that pass the proxy URL and its exceptions to the node scripts
-  /// `proxy.sh` and `site.sh`.
+  /// Returns the variables for `proxy.sh` and `site.sh`.
   static func variables(_ proxy: ProxySpec?) -> [(name: String, value: NodeScript.Value)] {
     [
       ("proxy_url", .text(proxy?.url ?? "")),
@@ -48,8 +45,7 @@ extension ProxySpec {
 }
 
 extension PackageSpec {
-  /// Returns the names of the RPM packages for a Docker version. Starting with 18.09, the client is
-  /// a separate package.
+  /// Returns the RPM packages of a Docker version. Since 18.09, the client is a separate package.
   func dockerPackages(of version: String) -> [String] {
     dockerPackage == "docker-ce" && Self.isFrom1809(rpmVersion(version)) == true
       ? [dockerPackage, "docker-ce-cli"] : [dockerPackage]
@@ -72,7 +68,7 @@ extension PackageSpec {
 }
 
 extension PackageSpec.Repository {
-  /// This is the content of the `.repo` file, without a trailing newline.
+  /// The content of the `.repo` file, without a trailing newline.
   var text: String {
     var lines = [
       "[dcosforge-\(id)]", "name=\(id) (written by dcosforge)", "baseurl=\(baseURL)", "enabled=1",

@@ -1,9 +1,9 @@
 import ForgeDCOS
 import ForgeModel
 
-/// Lists what a node must have before DC/OS is installed. The list follows DC/OS's system
-/// requirements (1.11 to 2.2), the installer's preflight, and the needs of a manual installation on
-/// CentOS 7. `lib/checks.sh` implements the checks under the same item names.
+/// What a node must have before DC/OS is installed. The list follows DC/OS's system requirements
+/// (1.11 to 2.2), the installer's preflight, and the needs of a manual installation on CentOS 7.
+/// `lib/checks.sh` implements the checks under the same item names.
 package enum Prerequisites {
   /// A package, and a command whose presence makes the package unnecessary.
   struct Package: Hashable, Sendable {
@@ -11,7 +11,6 @@ package enum Prerequisites {
     var command: String
   }
 
-  /// Returns the CentOS packages that a node needs for the role and DC/OS version in `preparation`.
   static func packages(for preparation: Preparation) -> [Package] {
     var packages = [("tar", "tar"), ("xz", "xz"), ("curl", "curl")]
     if preparation.role != .bootstrap {
@@ -34,8 +33,7 @@ package enum Prerequisites {
     return preparation.version.requiresNogroup ? ["nogroup", "docker"] : ["docker"]
   }
 
-  /// Returns the names of all prerequisites that are checked on a node, such as `selinux`, in the
-  /// order in which they are fixed.
+  /// Returns the names of a node's prerequisites, in the order in which they are fixed.
   package static func items(for preparation: Preparation) -> [String] {
     let isMember = preparation.role != .bootstrap
     var items = isMember ? ["leftovers", "cgroups"] : []

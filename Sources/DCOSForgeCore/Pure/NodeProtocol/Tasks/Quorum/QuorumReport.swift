@@ -6,30 +6,26 @@ package enum ZooKeeperResponse: Hashable, Sendable {
   package enum Mode: String, Sendable {
     case leader
     case follower
-    /// The server is configured to run without an ensemble.
+    /// The mode of a server that is configured without an ensemble.
     case standalone
   }
 
-  /// The server is serving requests.
   case serving(Mode, zxid: String)
-  /// The server is running, but has no quorum.
+  /// A server that runs, but has no quorum.
   case notServing
-  /// The server accepts the connection but does not respond, so its process is hung.
+  /// A server that accepts the connection but does not respond.
   case hanging
-  /// The server could not be reached, for the given reason.
   case unreachable(String)
-  /// The server sent an unexpected response, which starts with the given text.
+  /// An unexpected response, with the start of its text.
   case garbled(String)
 
-  /// Nothing listens on the port, because the server's process has exited or has not started.
+  /// The result when nothing listens, because the server has exited or has not started.
   package static let refused = ZooKeeperResponse.unreachable("connection refused")
 
-  /// The mode is nil unless the server is serving requests.
   package var mode: Mode? {
     if case .serving(let mode, _) = self { mode } else { nil }
   }
 
-  /// This describes the response for use in messages.
   package var observation: String {
     switch self {
     case .serving(let mode, _): mode.rawValue
@@ -40,22 +36,18 @@ package enum ZooKeeperResponse: Hashable, Sendable {
     }
   }
 
-  /// The result that a node prints for each ZooKeeper server that it queried.
+  /// The result of querying one server.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "zookeeper"
 
     package var server: String
-    /// This is the exit status of the query to ZooKeeper: 0 for success, 124 for a timeout, 142 for
-    /// a timeout after the connection was accepted, and 69 if the node could not send the query.
-    /// Any other value is the shell's exit status.
+    /// The status: 0 for success, 124 for a timeout, 142 for a timeout after the connection was
+    /// accepted, 69 if the node could not send the query, and otherwise the shell's exit status.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
-    /// This is the ZooKeeper server's response to the `srvr` command.
     package var text: String
-    /// This is the shell's error output from the attempt to query the ZooKeeper server.
     package var error: String
 
-    /// This explains why the node could not send its query to ZooKeeper, so that ZooKeeper's state
-    /// is unknown. It is nil if the query was sent.
+    /// The reason why the node could not send its query, which leaves ZooKeeper's state unknown.
     var failure: String? {
       guard status == 69 else { return nil }
       return error.isEmpty ? "cannot write to /run" : ReportText.oneLine(error)
@@ -105,14 +97,13 @@ package enum ZooKeeperResponse: Hashable, Sendable {
 /// Exhibitor's view of the ZooKeeper ensemble.
 package enum ExhibitorResponse: Hashable, Sendable {
   package struct Server: Hashable, Sendable {
-    /// The host name is the server's address as configured in Exhibitor.
+    /// The server's address as configured in Exhibitor.
     package var hostname: String
-    /// This is Exhibitor's state code for the server: 0 for latent, 1 for down, 2 for not serving,
-    /// and 3 for serving.
+    /// Exhibitor's state code: 0 for latent, 1 for down, 2 for not serving, and 3 for serving.
     package var code: Int
-    /// This is Exhibitor's text for the server's state, such as `serving`.
+    /// Exhibitor's text for the state, such as `serving`.
     package var description: String
-    /// This is true for the ensemble's leader, and also for a standalone server.
+    /// Whether the server leads the ensemble or is standalone.
     package var isLeader: Bool
 
     package init(hostname: String, code: Int, description: String, isLeader: Bool) {
@@ -123,9 +114,8 @@ package enum ExhibitorResponse: Hashable, Sendable {
     }
   }
 
-  /// Exhibitor listed these servers, which are sorted by host name.
+  /// The listed servers, sorted by host name.
   case servers([Server])
-  /// Exhibitor gave no usable response, for the given reason.
   case failed(String)
 
   private struct Entry: Decodable {
@@ -156,23 +146,19 @@ package enum ExhibitorResponse: Hashable, Sendable {
 
 /// One master's view of ZooKeeper and Exhibitor, read in one SSH exchange.
 package struct QuorumReport: Hashable, Sendable {
-  /// This is the address of the master from which ZooKeeper was queried, or nil if that node has
-  /// none of the masters' addresses.
+  /// The address of the querying master, or nil if the node has none of the masters' addresses.
   package var observer: IPv4Address?
-  /// This maps each ZooKeeper server's address to its response.
   package var servers: [IPv4Address: ZooKeeperResponse]
-  /// This is the response of the reporting master's own Exhibitor.
+  /// The response of the master's own Exhibitor.
   package var exhibitor: ExhibitorResponse
-  /// This is true if this master's ZooKeeper last joined a leader at least 30 seconds ago.
+  /// Whether the master's ZooKeeper last joined a leader at least 30 seconds ago.
   package var isSettled = false
 
-  /// Identifies the master from which ZooKeeper and Exhibitor were queried. The script on that
-  /// master prints it as its `observer` line.
+  /// The master from which ZooKeeper and Exhibitor were queried.
   package struct ObserverRecord: Codable, Hashable, Sendable {
     static let kind = "observer"
 
-    /// This is the address of the node from which ZooKeeper was queried, or empty if that node has
-    /// none of the masters' addresses.
+    /// The master's address, or empty if the node has none of the masters' addresses.
     package var address: String
     var settled: Bool?
 
@@ -182,8 +168,6 @@ package struct QuorumReport: Hashable, Sendable {
     }
   }
 
-  /// This name labels the line of a master's script output that carries the response of its own
-  /// Exhibitor.
   private static let exhibitor = "exhibitor"
 
   package init(
@@ -194,8 +178,6 @@ package struct QuorumReport: Hashable, Sendable {
     self.exhibitor = exhibitor
   }
 
-  /// Parses the output of ``NodeTask/readQuorum(masters:)``. Throws a `step` error if the output is
-  /// truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the quorum"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -215,9 +197,7 @@ package struct QuorumReport: Hashable, Sendable {
     isSettled = observer.settled == true
   }
 
-  /// Returns the output that the script that queries ZooKeeper and Exhibitor on a node would print
-  /// for these responses. `answer` is nil for a node that is not one of the masters, because such a
-  /// node does not query Exhibitor.
+  /// Returns the output that a node would print. `answer` is nil for a node that is not a master.
   package static func text(
     _ observer: ObserverRecord, servers: [ZooKeeperResponse.Record], exhibitor answer: HTTPResult?
   ) -> String {

@@ -2,16 +2,15 @@ package import ForgeModel
 
 /// The settings of the nginx container that serves the installation files.
 package struct NginxSettings: Hashable, Sendable {
-  /// This directory on the bootstrap node contains `genconf/serve`.
+  /// The directory on the bootstrap node that contains `genconf/serve`.
   package var directory: String
   package var image: String
-  /// This is the path of the uploaded image archive. If nil, Docker pulls the image.
+  /// The path of the uploaded image archive, or nil if Docker pulls the image.
   package var archive: String?
-  /// The port is published only on this address, which is the bootstrap node's own.
+  /// The bootstrap node's own address, the only one on which the port is published.
   package var address: IPv4Address
   package var port: Int
 
-  /// This is the `ADDRESS:PORT` on which Docker publishes the nginx container.
   var published: String { "\(address):\(port)" }
 
   package init(directory: String, image: String, archive: String?, address: IPv4Address, port: Int)

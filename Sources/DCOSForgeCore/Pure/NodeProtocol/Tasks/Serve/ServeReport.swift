@@ -2,23 +2,20 @@ package import ForgeModel
 
 /// The state of the nginx container on the bootstrap node.
 package struct ServeReport: Hashable, Sendable {
-  /// This explains why the container was recreated, and is nil if it was already serving correctly.
+  /// The reason why the container was recreated, or nil if it was already serving correctly.
   package var reason: String?
-  /// This is the SHA-256 of the served `dcos_install.sh`.
+  /// The SHA-256 of the served `dcos_install.sh`.
   package var installer: SHA256Sum
 
-  /// The result that the bootstrap node prints after trying to start the nginx container that
-  /// serves the DC/OS installer.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "serving"
 
-    /// This is the outcome of starting the nginx container: `unchanged` or `started` on success,
-    /// and `nothing`, `no-image`, `no-container` or `no-answer` on failure.
+    /// The outcome: `unchanged` or `started` on success, and `nothing`, `no-image`, `no-container`
+    /// or `no-answer` on failure.
     package var state: String
-    /// This explains why the nginx container that serves the installer was started, or what went
-    /// wrong.
+    /// The reason why the container was started, or what went wrong.
     package var detail: String
-    /// This is the SHA-256 of `genconf/serve/dcos_install.sh`, or empty if the file does not exist.
+    /// The SHA-256 of `genconf/serve/dcos_install.sh`, or empty if it does not exist.
     package var sum: String
 
     package init(state: String, detail: String = "", sum: String = "") {
@@ -30,8 +27,7 @@ package struct ServeReport: Hashable, Sendable {
 
   package var changed: Bool { reason != nil }
 
-  /// Parses the output of ``NodeTask/serve(_:)``. Throws a `step` error if the container ends up
-  /// not serving `dcos_install.sh`.
+  /// Parses the output of ``NodeTask/serve(_:)``, and throws unless `dcos_install.sh` is served.
   package init(_ result: CommandResult, _ serving: NginxSettings, on node: NodeName)
     throws(ForgeError)
   {
@@ -52,8 +48,7 @@ package struct ServeReport: Hashable, Sendable {
     installer = sum
   }
 
-  /// Returns the output that the bootstrap node would print for this result of serving the
-  /// installer.
+  /// Returns the output that the bootstrap node would print for this result.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

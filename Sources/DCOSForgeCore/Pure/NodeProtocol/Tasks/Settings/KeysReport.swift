@@ -1,15 +1,13 @@
 package import ForgeModel
 
-/// The lines of a VM's `authorized_keys`, with the records that show which of them dcosforge added.
+/// The lines of a VM's `authorized_keys`, with the records of those that dcosforge added.
 package struct KeysReport: Codable, Hashable, Sendable {
   static let kind = "keys"
 
   package var file: [String]
-  /// These are the SSH keys in cloud-init's copy of the user data. The first is the key that the
-  /// cluster had when the VM was created.
+  /// The keys in cloud-init's user data. The first was the cluster's when the VM was created.
   package var seed: [String]
-  /// These are the `authorized_keys` lines that dcosforge manages, as recorded on the node. The
-  /// value is nil until dcosforge first edits that file.
+  /// The lines that dcosforge manages, or nil until it first edits the file.
   package var added: [String]?
 
   package init(file: [String], seed: [String]) {
@@ -23,19 +21,17 @@ package struct KeysReport: Codable, Hashable, Sendable {
     self = try NodeReport(result, of: action, on: name).record(Self.kind, of: action, on: name)
   }
 
-  /// This is the output that the node script would print for this report.
+  /// The output that a node would print for this report.
   package var text: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }
 
 package struct KeyEdit: Hashable, Sendable {
-  /// This is the cluster's own public key in Base64. Lines of `authorized_keys` with this key are
-  /// never removed.
+  /// The cluster's own public key in Base64. Lines with this key are never removed.
   package var own: String
-  /// The lines with these Base64 keys are removed from the node's `authorized_keys` file.
+  /// The Base64 keys whose lines are removed.
   package var remove: [String] = []
   package var append: [String] = []
-  /// The node stores these lines as the keys that dcosforge manages while `authorized_keys` is
-  /// being replaced, when it may be either the old or the new file.
+  /// The lines recorded as managed while `authorized_keys` may be either the old or the new file.
   package var during: [String] = []
   package var after: [String] = []
 

@@ -5,7 +5,7 @@ package struct ResolversReport: Codable, Hashable, Sendable {
   static let kind = "resolvers"
 
   private var text: String
-  /// This is true if dcosforge has changed the resolvers since the first boot.
+  /// Whether dcosforge has changed the resolvers since the first boot.
   package var isManaged: Bool
 
   package init(_ servers: [IPv4Address], isManaged: Bool) {
@@ -19,13 +19,12 @@ package struct ResolversReport: Codable, Hashable, Sendable {
     self = try NodeReport(result, of: action, on: name).record(Self.kind, of: action, on: name)
   }
 
-  /// These are the first three DNS servers in the VM's network configuration, or none if that
-  /// configuration has an unknown format.
+  /// The first three DNS servers, or none if the network configuration has an unknown format.
   package var servers: [IPv4Address] {
     Array(text.split { " ;\"".contains($0) }.compactMap { IPv4Address(String($0)) }.prefix(3))
   }
 
-  /// This is what the resolver script would print on a node to produce this report.
+  /// The output that a node would print for this report.
   package var output: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }
 

@@ -15,18 +15,16 @@ extension NodeScript {
 package struct StageReport: Codable, Hashable, Sendable {
   package enum State: String, Codable, Sendable {
     case staged, present
-    /// The DC/OS packages were not unpacked in advance, because that does not suit this node or
-    /// installer.
+    /// The state when unpacking in advance does not suit the node or installer.
     case skipped
-    /// Unpacking the DC/OS packages in advance failed, and the unpacked files were discarded.
+    /// A failure, after which the unpacked files were discarded.
     case failed
   }
 
   private static let kind = "stage"
 
   package var state: State
-  /// This single line gives the number of DC/OS packages that were unpacked in advance, or the
-  /// reason why none were.
+  /// One line with the number of unpacked packages, or the reason why there are none.
   package var detail: String
 
   package init(_ state: State, detail: String) {

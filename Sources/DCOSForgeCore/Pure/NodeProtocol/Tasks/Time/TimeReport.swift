@@ -11,7 +11,7 @@ extension NodeScript {
 }
 
 extension TimeSettings {
-  /// These are the variables for `time.sh`, the script that configures a node's time service.
+  /// The variables for `time.sh`.
   var variables: [(name: String, value: NodeScript.Value)] {
     [
       ("time_servers", .list(servers)),
@@ -23,16 +23,14 @@ extension TimeSettings {
 
 /// The result of configuring a node's time service.
 package struct TimeReport: Hashable, Sendable {
-  /// The `time` JSON record that a node prints after configuring its time service.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "time"
 
-    /// This is `satisfied` if the node's time service was already configured correctly, and `fixed`
-    /// if it had to be changed.
+    /// Either `satisfied` or `fixed`.
     package var state: PrerequisiteRecord.State
-    /// This is the systemd unit of the time service.
+    /// The systemd unit of the time service.
     package var unit: String?
-    /// This is the configuration file that lists the time servers.
+    /// The configuration file that lists the time servers.
     package var detail: String?
 
     package init(state: PrerequisiteRecord.State, unit: String, detail: String) {
@@ -44,7 +42,6 @@ package struct TimeReport: Hashable, Sendable {
 
   package var changed: Bool
 
-  /// Throws a `step` error if the script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "configuring the clock"
     let name = node.description
@@ -53,7 +50,7 @@ package struct TimeReport: Hashable, Sendable {
     changed = record.state == .fixed
   }
 
-  /// Returns what the script that configures a node's time service would print to report `record`.
+  /// Returns the output that a node would print for `record`.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

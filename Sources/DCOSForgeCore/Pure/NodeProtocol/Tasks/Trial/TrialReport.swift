@@ -1,8 +1,7 @@
 package import ForgeModel
 import ForgeSupport
 
-/// A master's response to a request that launches, lists or deletes the Marathon apps with which
-/// dcosforge tests agents.
+/// A master's response to a request that launches, lists or deletes the trial's Marathon apps.
 package struct TrialReport: Sendable {
   package struct App: Decodable, Sendable {
     package var id: String
@@ -10,8 +9,8 @@ package struct TrialReport: Sendable {
     package var lastTaskFailure: Status?
     var labels: [String: String]?
 
-    /// This identifies the dcosforge run that created this Marathon app to test an agent. It is nil
-    /// for a user's app, and for an app whose ID is not safe in a URL.
+    /// The run that created the app, or nil for a user's app and for an ID that is not safe in a
+    /// URL.
     package var run: String? {
       let isPlain = VMMetadata.isAgentID(String(id.dropFirst()))
       return isPlain && id.hasPrefix(TrialRequest.prefix) ? labels?[TrialRequest.label] : nil
@@ -32,19 +31,15 @@ package struct TrialReport: Sendable {
   private struct List: Decodable { var apps: [App] }
   private struct Note: Codable { var reason: String }
 
-  /// These are the test apps that any dcosforge run created, or nil if Marathon did not list them.
+  /// The trial apps of any run, or nil if Marathon did not list them.
   package private(set) var apps: [App]?
-  /// This explains why Marathon's test apps could not be listed.
+  /// The reason why the apps could not be listed.
   package private(set) var reason = "no response from Marathon"
-  /// This is true if the request to test the agents with Marathon apps was refused, so that
-  /// retrying would not help.
+  /// Whether the request was refused, so that retrying would not help.
   package private(set) var isRefused = false
-  /// This is true while Marathon is still killing the tasks that this dcosforge run launched to
-  /// test the agents.
+  /// Whether Marathon is still killing this run's trial tasks.
   package private(set) var isDeploying = false
 
-  /// Parses a master's response to a request about the Marathon apps that test agents. Throws a
-  /// `step` error if the master's script failed or its output is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let report = try NodeReport(result, of: "running the trial task", on: node.description)
     isDeploying = !report.records("deploying", as: Note.self).isEmpty
@@ -82,7 +77,7 @@ package struct TrialResult: Hashable, Sendable {
 
   package var node: NodeName
   package var outcome: Outcome
-  /// This explains why the test task failed on the agent, and is empty if it succeeded.
+  /// The reason why the trial did not pass.
   package var reason: String
 
   package init(_ node: NodeName, _ outcome: Outcome, _ reason: String = "") {
@@ -91,7 +86,7 @@ package struct TrialResult: Hashable, Sendable {
     self.reason = reason
   }
 
-  /// These fixes are suggested if the task that dcosforge launched to test the agent failed.
+  /// The remedies for a failed trial.
   package var next: [Remedy] {
     [
       .external(

@@ -1,22 +1,21 @@
 package import ForgeModel
 import FoundationEssentials
 
-/// One request to a master while dcosforge tests agents by running a small Marathon app on each of
-/// them.
+/// One request to a master during a trial, which runs a small Marathon app on each agent.
 package struct TrialRequest: Hashable, Sendable {
   package enum Part: Hashable, Sendable {
-    /// Checks whether the restore of a backup is pending, without launching any test apps.
+    /// A check whether the restore of a backup is pending, which launches nothing.
     case check
-    /// Creates a Marathon test app for each entry, which maps an app ID to an agent's host name,
-    /// and lists all test apps. If `hasVolumes` is true (agents have persistent volumes) and
-    /// Marathon has no apps, the master refuses because the restore of a backup may be pending.
+    /// The launch of one app for each app ID and agent host name, followed by a listing. If agents
+    /// have persistent volumes (`hasVolumes`) and Marathon has no apps, the master refuses, because
+    /// the restore of a backup may be pending.
     case launch([String: String], hasVolumes: Bool)
-    /// Deletes the Marathon test apps with these IDs, and lists the remaining ones.
+    /// The deletion of the apps with these IDs, followed by a listing.
     case delete([String])
   }
 
-  /// The dcosforge command that launched Marathon apps to test the agents. Its name is the first
-  /// word of the run ID. `up` holds the cluster's lock, and also stands for `wipe`.
+  /// The command that launched a trial, whose name starts the run ID. `up` holds the lease, and
+  /// also stands for `wipe`.
   package enum Origin: String, CaseIterable, Sendable {
     case up, diagnose
   }
@@ -34,23 +33,21 @@ package struct TrialRequest: Hashable, Sendable {
     var backoffSeconds = 60
   }
 
-  /// The IDs of dcosforge's test apps start with this prefix. The apps are in Marathon's root
-  /// group, because on DC/OS 2.2 a new group's role excludes public agents (`RoleSettings.scala`).
+  /// The start of the trial's app IDs. The apps are in Marathon's root group, because on DC/OS 2.2
+  /// a new group's role excludes public agents (`RoleSettings.scala`).
   package static let prefix = "/dcosforge-trial-"
   package static let label = "DCOSFORGE_TRIAL"
-  /// The master deletes a dcosforge run's test apps after this long without a request from that
-  /// run.
+  /// The time without a request from a run after which the master deletes that run's apps.
   package static let inactivityTimeout = Duration.seconds(30)
   /// The Mesos role of DC/OS's Marathon in every version (`packages/marathon`), for which public
   /// agents reserve their resources.
   static let role = "slave_public"
   static let cpus = 0.01
-  /// Each test task uses this much memory, in MiB.
+  /// The memory of each trial task, in MiB.
   static let memory = 32.0
 
   package var part: Part
-  /// This identifies the dcosforge run that tests the agents. It has the form `COMMAND-TIME`, where
-  /// the command is `up` or `diagnose` and the time is in milliseconds since 1970.
+  /// The run ID, as `COMMAND-TIME` with an ``Origin`` and milliseconds since 1970.
   package var run: String
   var master: IPv4Address
 
@@ -60,8 +57,7 @@ package struct TrialRequest: Hashable, Sendable {
     self.master = master
   }
 
-  /// Returns whether a Mesos task belongs to one of dcosforge's test apps, judging by the app ID at
-  /// the start of the task's ID.
+  /// Returns whether a Mesos task is a trial task, judging by the app ID that starts its ID.
   static func owns(task id: String) -> Bool {
     Origin.allCases.contains { "/\(id)".hasPrefix("\(Self.prefix)\($0.rawValue)-") }
   }

@@ -6,8 +6,8 @@ extension AgentsReport.Answer.Slave {
   private static let tolerance = 0.0005
   private static let maximumShownRoles = 3
 
-  /// The reason why the trial's task does not fit on the agent, or nil if it does. The task asks
-  /// for no disk space and no ports, so their reservations do not matter.
+  /// The reason why the trial task does not fit on the agent, or nil if it does. The task asks for
+  /// no disk space and no ports, so their reservations do not matter.
   var trialShortage: String? {
     guard let usedCPUs = used?.cpus, let usedMemory = used?.memory else { return nil }
     let needs = [

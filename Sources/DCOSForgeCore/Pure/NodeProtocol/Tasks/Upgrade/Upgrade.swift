@@ -1,30 +1,27 @@
 import ForgeDCOS
 import ForgeModel
 
-/// The parameters for upgrading a running node to what the bootstrap node serves, which may be a
-/// new DC/OS version, a new configuration, or both.
+/// The parameters for upgrading a node to the version and configuration that are being served.
 package struct Upgrade: Hashable, Sendable {
   package var bootstrapURL: String
-  /// This text lists the DC/OS version, installer and configuration that the node is upgraded to.
-  /// The node stores it, so that a later run can tell what is installed.
+  /// The target version, installer and configuration, which the node stores for later runs.
   package var inputs: String
-  /// There is an upgrade script for each DC/OS version that the nodes run, and always at least one.
+  /// One script for each DC/OS version that the nodes run, and always at least one.
   package var scripts: [UpgradeScript]
   package var part = Part.exchange
-  /// This text has an agent's Mesos ID and its running tasks, one per line. The agent stores it on
-  /// its disk when its upgrade begins, and later phases ignore it.
+  /// An agent's Mesos ID and its running tasks, one per line. The agent stores them when its
+  /// upgrade begins, and later phases ignore them.
   package var tasks = ""
 
-  /// A phase of a node's upgrade, which is performed in one SSH exchange.
+  /// A phase of a node's upgrade, which takes one SSH exchange.
   package enum Part: String, Sendable {
-    /// Marks the node's upgrade as unfinished.
+    /// The marking of the upgrade as unfinished.
     case begin
-    /// Switches DC/OS to the new packages, and leaves the upgrade marked as unfinished.
+    /// The switch to the new packages, which leaves the upgrade marked as unfinished.
     case exchange
-    /// Invalidates the task list that the agent stored before the upgrade, once the operator has
-    /// been shown what became of those tasks.
+    /// The invalidation of the stored task list, once the fate of those tasks has been shown.
     case reported
-    /// Marks the upgrade as finished, after the node has been verified.
+    /// The marking of the upgrade as finished, after the node has been verified.
     case end
   }
 
@@ -34,26 +31,23 @@ package struct Upgrade: Hashable, Sendable {
     self.scripts = scripts
   }
 
-  /// Returns the ID that a node stores while an upgrade is unfinished. The ID is a hash of
-  /// `inputs`, the text that lists the target DC/OS version, installer and configuration.
+  /// Returns the ID that a node stores while its upgrade to `inputs` is unfinished.
   package static func note(for inputs: String) -> String {
     String(SHA256Sum(hashing: Array(inputs.utf8)).description.prefix(16))
   }
 }
 
-/// A `dcos_node_upgrade.sh` on the bootstrap node. The node script that runs DC/OS's config
-/// generator reports it as the JSON record `upgrade-script`.
+/// A `dcos_node_upgrade.sh` on the bootstrap node.
 package struct UpgradeScript: Codable, Hashable, Sendable {
   static let kind = "upgrade-script"
 
-  /// Only nodes with this DC/OS version may run this upgrade script.
+  /// The only DC/OS version on which the script may run.
   package var release: String
-  /// This is the DC/OS version that the upgrade script's own text says it upgrades to.
+  /// The DC/OS version that the script's own text says it upgrades to.
   package var target: String
-  /// This is the upgrade script's path relative to the bootstrap URL, such as
-  /// `/upgrade/9f…/dcos_node_upgrade.sh`.
+  /// The path relative to the bootstrap URL, such as `/upgrade/9f…/dcos_node_upgrade.sh`.
   package var path: String
-  /// This is the upgrade script's SHA-256, as reported by the bootstrap node itself over SSH.
+  /// The SHA-256, as the bootstrap node itself reports it over SSH.
   package var sum: String
 
   package init(release: String, target: String, path: String, sum: String) {

@@ -3,37 +3,29 @@ package import ForgeModel
 /// The result of fetching or switching the packages of a DC/OS upgrade on a node.
 package struct UpgradeReport: Hashable, Sendable {
   package var changed: Bool
-  /// The summary is shown on the step's line in the run's output.
+  /// The text for the step's line in the run's output.
   package var summary: String
-  /// This DC/OS version is active on the node after it has fetched or activated the upgrade's
-  /// packages.
+  /// The DC/OS version that is active afterward.
   package var release = ""
-  /// This lists the agent's ID and then its tasks, one per line, as the agent stored them before
-  /// its upgrade began. It is empty if the agent stored no list.
+  /// The agent's ID and then its tasks from before the upgrade, one per line, if it stored them.
   package var noted = ""
 
-  /// The JSON line that a node prints after it fetches or activates the packages of a DC/OS
-  /// upgrade.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "upgrade"
 
-    /// The state is `current`, `present`, `fetched`, `upgraded`, `no-room`, `network-manager`,
-    /// `other-release`, `failed` or `torn`.
+    /// One of `current`, `present`, `fetched`, `upgraded`, `no-room`, `network-manager`,
+    /// `other-release`, `failed` and `torn`.
     ///
     /// `current` means that the node is already upgraded, `present` that the packages were already
     /// fetched, `network-manager` that NetworkManager would keep dcos-net from starting,
     /// `other-release` that no upgrade script exists for the node's version, and `torn` that the
     /// upgrade was killed.
     package var state: String
-    /// This is the exit status of the upgrade command, or nil if it did not run or did not finish.
+    /// The upgrade command's exit status, or nil if it did not run or did not finish.
     package var status: Int?
-    /// This DC/OS version is active on the node after it has fetched or activated the upgrade's
-    /// packages.
     package var release: String
-    /// This is the end of the upgrade command's output.
+    /// The end of the upgrade command's output.
     package var log: String
-    /// This lists the agent's ID and then its tasks, one per line, as the agent stored them before
-    /// its upgrade began. It is nil if the script stores no such list.
     package var noted: String?
 
     package init(state: String, status: Int? = nil, release: String, log: String = "") {
@@ -44,9 +36,8 @@ package struct UpgradeReport: Hashable, Sendable {
     }
   }
 
-  /// Parses the output of ``NodeTask/fetchPackages(_:)`` or ``NodeTask/upgrade(_:)``. Throws a
-  /// `step` error if the packages were not fetched or activated. Throws a `refused` error if there
-  /// is no space for them, or if their services would be unable to start.
+  /// Parses the output of ``NodeTask/fetchPackages(_:)`` or ``NodeTask/upgrade(_:)``, and throws
+  /// unless the packages were fetched or activated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "upgrading DC/OS"
     let name = node.description
@@ -124,13 +115,12 @@ package struct UpgradeReport: Hashable, Sendable {
         disposition: .retry, code: .installationNotServed)
   }
 
-  /// Returns the output that a node's upgrade script would print if its download of
-  /// `dcos_node_upgrade.sh` failed or had the wrong checksum.
+  /// Returns a node's output after a failed or corrupt download of `dcos_node_upgrade.sh`.
   package static func text(installer: FetchedInstaller) -> String {
     NodeReport.line(FetchedInstaller.kind, installer) + NodeReport.end
   }
 
-  /// Returns the standard output with which a node's upgrade script would report `record`.
+  /// Returns the output that a node would print for `record`.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }
