@@ -98,7 +98,8 @@ import Testing
 
   /// Returns the text that would reach the terminal for `error`, in every view that shows errors.
   static func shown(_ error: ForgeError) -> [String] {
-    let step = PlannedStep(StepID(.preflight, Samples.name("lxzk01")), reason: "r", limit: .zero)
+    let step = PlannedStep(
+      .unplanned(StepID(.preflight, Samples.name("lxzk01"))), reason: "r", limit: .zero)
     let plan = Plan(steps: [step], refusals: [error], warnings: ["\(error)"])
     let kinds: [Event.Kind] = [
       .stepStarted(step.id, limit: .seconds(1), attempt: 1),

@@ -2,7 +2,9 @@ import ForgeSupport
 import FoundationEssentials
 import Testing
 
+@testable import ForgeClusterAccess
 @testable import ForgeEngine
+@testable import ForgeSteps
 @testable import ForgeLibvirtXML
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -405,6 +407,28 @@ import Testing
     #expect(unused.isEmpty, "\(unused)")
   }
 
+  @Test func catalogNamesTheInputAndOutputThatEachStepActuallyHas() throws {
+    let context = SimulatedCluster(seed: 1).context()
+    for (spec, plan) in plans {
+      let wanted = Samples.wanted(spec)
+      let runner = StepRunner(
+        plan, blueprint: Blueprint(wanted), context: context,
+        connections: NodeConnections(spec, keys: wanted.keys, shell: context.shell), hosts: [:],
+        servedInstaller: nil)
+      for planned in plan.steps {
+        let fields = Mirror(reflecting: try runner.step(for: planned)).children.map(\.value)
+        let inputs = fields.compactMap {
+          ($0 as? StepInput<SHA256Sum>)?.name ?? ($0 as? NodeUpgrade)?.scripts.name
+        }
+        let outputs = fields.compactMap {
+          ($0 as? StepOutput<SHA256Sum>)?.name ?? ($0 as? StepOutput<[UpgradeScript]>)?.name
+        }
+        #expect(inputs.first == planned.id.kind.row.input, "\(planned.id)")
+        #expect(outputs.first == planned.id.kind.row.output, "\(planned.id)")
+      }
+    }
+  }
+
   @Test func catalogCheckReportsAPlanWithAMissingOrUndeclaredStepDependency() throws {
     var plan = Planner(Samples.wanted(), observed: Samples.empty).plan()
     let agent = try #require(plan.steps.firstIndex { $0.id.kind == .installAgent })
@@ -422,7 +446,8 @@ import Testing
 
   private func plan(_ waits: [(StepID, requires: [StepID], after: [StepID])]) -> Plan {
     let steps = waits.map {
-      PlannedStep($0.0, reason: "", requires: $0.requires, after: $0.after, limit: .seconds(1))
+      PlannedStep(
+        .unplanned($0.0), reason: "", requires: $0.requires, after: $0.after, limit: .seconds(1))
     }
     let refusal = ForgeError(.refused, "another")
     return Plan(ordering: steps, refusals: [refusal], warnings: [])

@@ -108,7 +108,7 @@ import Testing
   private static let three: [StepRecord] = {
     func step(_ name: String, _ after: [String] = []) -> PlannedStep {
       PlannedStep(
-        StepID(.machine, Samples.name(name)), reason: "",
+        .unplanned(StepID(.machine, Samples.name(name))), reason: "",
         after: after.map { StepID(.machine, Samples.name($0)) }, limit: .seconds(60))
     }
     func record(_ step: PlannedStep, _ started: Int, _ ended: Int) -> StepRecord {

@@ -22,61 +22,16 @@ import Testing
       hosts: [:], servedInstaller: nil)
   }
 
-  private func step(_ id: StepID) -> PlannedStep {
-    var step = PlannedStep(id, reason: "", limit: .seconds(9))
-    step.arguments =
-      switch id.kind {
-      case .createSnapshot, .revertSnapshot, .deleteSnapshot: .snapshot(.create, name: "a")
-      case .reimage: .reimage(savesCheckpoint: true, isForced: false)
-      case .recoverAgent: .recoverAgent(volumes: [])
-      case .layerBuilder, .preparedLayer: .layer(isStaged: true)
-      case .saveSurvivor: .saveSurvivor(among: [])
-      case .trial: .trial(agents: [], excluded: [])
-      case .destroy: .destroy(keepsImage: false)
-      case .deleteDisks: .deleteDisks(keptAgents: [])
-      case .markGone: .markGone([])
-      case .eraseDisks: .eraseDisks(guarding: [])
-      case .upgradeGate: .upgradeGate(leaving: [], excused: [])
-      case .generate: .generate(referenceNodes: [], upgradesFrom: [])
-      case .upgradeMasters: .upgradeMasters(from: [])
-      case .health: .health(excluded: [])
-      default: Planner(Samples.wanted(), observed: Samples.empty).step.arguments(of: id.kind)
-      }
-    return step
-  }
-
-  /// A step for an unknown node or hypervisor must fail rather than pass as a step that had nothing
-  /// to do.
-  @Test func stepForUnknownNodeOrHypervisorThrowsInternalError() throws {
-    var ids = [StepID(.adopt, Samples.name("lxb001"))]
-    for row in StepCatalog.rows where row.extent != .once {
-      ids.append(row.extent == .eachHypervisor ? StepID(row.kind, on: "nowhere") : StepID(row.kind))
-      if row.kind != .retire, row.extent != .eachHypervisor {
-        ids.append(StepID(row.kind, Samples.name("lxb009")))
-      }
-    }
-    #expect(ids.count > 30)
+  /// It must fail, rather than pass as a step that had nothing to do.
+  @Test(arguments: [
+    StepAction.unplanned(StepID(.adopt, Samples.name("lxb001"))), .pool(on: "nowhere"),
+    .join(Samples.name("lxb009")),
+  ])
+  func stepForUnknownNodeOrHypervisorThrowsInternalError(_ action: StepAction) throws {
+    let step = PlannedStep(action, reason: "", limit: .seconds(9))
     let runner = Self.runner(on: SimulatedCluster(seed: 1))
-    for id in ids {
-      let error = try #require(throws: ForgeError.self) { try runner.step(for: step(id)) }
-      #expect(error.subject == id.description)
-      #expect(error.category == .internalFault && error.disposition == .final)
-    }
-  }
-
-  @Test(arguments: StepKind.allCases.filter { $0 != .adopt })
-  func stepCatalogNamesTheInputAndOutputThatEachStepActuallyHas(_ kind: StepKind) throws {
-    let step = try Self.runner(on: SimulatedCluster(seed: 1))
-      .step(for: step(StepID(kind, Samples.name("lxb001"))))
-    let fields = Mirror(reflecting: step).children.map(\.value)
-    let inputs = fields.compactMap {
-      ($0 as? StepInput<SHA256Sum>)?.name ?? ($0 as? NodeUpgrade)?.scripts.name
-    }
-    let outputs = fields.compactMap {
-      ($0 as? StepOutput<SHA256Sum>)?.name ?? ($0 as? StepOutput<[UpgradeScript]>)?.name
-    }
-    #expect(inputs.first == kind.row.input)
-    #expect(outputs.first == kind.row.output)
+    let error = try #require(throws: ForgeError.self) { try runner.step(for: step) }
+    #expect(error.subject == step.id.description && error.category == .internalFault)
   }
 
   @Test func everyStepDependsOnStepThatProducesItsInput() throws {

@@ -113,11 +113,13 @@ extension PastRun {
     for event in events {
       switch event.kind {
       case .stepStarted(let id, let limit, _, let after) where open[id] == nil:
-        open[id] = (PlannedStep(id, reason: "", after: after, limit: limit), event.elapsed)
+        open[id] = (
+          PlannedStep(.unplanned(id), reason: "", after: after, limit: limit), event.elapsed
+        )
       case .stepFinished(let id, let outcome):
         let (step, started) =
           open.removeValue(forKey: id)
-          ?? (PlannedStep(id, reason: "", limit: .zero), event.elapsed)
+          ?? (PlannedStep(.unplanned(id), reason: "", limit: .zero), event.elapsed)
         records.append(
           StepRecord(step: step, outcome: outcome, started: started, ended: event.elapsed))
       default: continue

@@ -109,147 +109,126 @@ package struct StepRunner: Sendable {
   }
 
   func step(for planned: PlannedStep) throws(ForgeError) -> any Step {
-    let id = planned.id
-    func node() throws(ForgeError) -> NodeSpec {
-      try id.require(id.node.flatMap(spec.node), "a node of the cluster")
+    func fault(_ summary: String) -> ForgeError {
+      ForgeError(.internalFault, summary, on: planned.id.description, disposition: .final)
     }
-    func hypervisor() throws(ForgeError) -> HypervisorSpec {
-      try id.require(spec.hypervisors.first { $0.name == id.hypervisor ?? "" }, "a hypervisor")
+    func node(_ name: NodeName) throws(ForgeError) -> NodeSpec {
+      guard let node = spec.node(name) else { throw fault("is not for a node of the cluster") }
+      return node
+    }
+    func hypervisor(_ name: String) throws(ForgeError) -> HypervisorSpec {
+      guard let found = spec.hypervisors.first(where: { $0.name == name }) else {
+        throw fault("is not for a hypervisor of the cluster")
+      }
+      return found
     }
     let upgrade = NodeUpgrade(scripts: upgradeScripts.input)
-    return switch id.kind {
-    case .adopt: try id.require(nil as (any Step)?, "the adopt command")
-    case .network: NetworkStep(hypervisor: try hypervisor())
-    case .pool: PoolStep(hypervisor: try hypervisor())
-    case .baseImage: BaseImageStep(hypervisor: try hypervisor())
-    case .quorumGuard: QuorumGuardStep(master: try node())
-    case .drain: DrainStep(agent: try node().name)
-    case .remove, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
-      .destroy, .start, .saveSurvivor, .resyncZooKeeper, .reimage, .recoverAgent, .recordMigration,
-      .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health, .trial,
-      .layerBuilder, .preparedLayer, .markGone, .eraseDisks:
-      try stepWithArguments(planned, node: node, hypervisor: hypervisor)
-    case .resumeAgent: ResumeAgentStep(agent: try node())
-    case .authorizedKeys: AuthorizedKeysStep(node: try node())
-    case .resolvers: ResolversStep(node: try node())
-    case .disks: DisksStep(node: try node())
-    case .autostart: AutostartStep(hypervisor: try hypervisor())
-    case .stepClock: StepClockStep(node: try node())
-    case .reactivate: ReactivateStep(agent: try node())
-    case .preScripts: ScriptsStep(node: try node(), phase: .beforePrerequisites)
-    case .time: TimeStep(node: try node())
-    case .prerequisites: PrerequisitesStep(node: try node())
-    case .ipDetect: IPDetectStep(node: try node())
-    case .reachPeers: ReachPeersStep(node: try node())
-    case .backup: BackupStep()
-    case .uploadInstaller: UploadInstallerStep(node: try node())
-    case .serve: ServeStep(node: try node(), installer: installer)
-    case .verifyServed: VerifyServedStep(installer: installer)
-    case .fetch: FetchStep(node: try node())
-    case .preflight: PreflightStep(node: try node(), installer: installer.input)
-    case .stagePackages: StagePackagesStep(node: try node())
-    case .fetchPackages: FetchPackagesStep(node: try node(), upgrade: upgrade)
-    case .installMaster, .installAgent: InstallStep(node: try node(), installer: installer.input)
-    case .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys, .restoreUsers,
-      .restoreMesos, .restartClients, .copyReplicatedLog, .resetAgent,
-      .fenceMaster, .finishRebuild, .repairEpoch:
-      try recoveryStep(for: planned, on: node)
-    case .quorum: QuorumStep()
-    case .upgradeAgent:
-      UpgradeAgentStep(
-        agent: try node(), isFirstBatch: !planned.requires.contains { $0.kind == .upgradeAgent },
-        upgrade: upgrade)
-    case .join: JoinStep(agent: try node())
-    case .postScripts: ScriptsStep(node: try node(), phase: .afterInstall)
-    case .attributes: AttributesStep(agent: try node())
-    case .rejoin: RejoinStep(node: try node())
-    case .retire: RetireStep(agent: try id.require(id.node, "a node"))
-    }
-  }
-
-  private func stepWithArguments(
-    _ planned: PlannedStep, node: () throws(ForgeError) -> NodeSpec,
-    hypervisor: () throws(ForgeError) -> HypervisorSpec
-  ) throws(ForgeError) -> any Step {
-    switch try planned.id.require(planned.arguments, "a command that gives it arguments") {
-    case .machine(let returning): MachineStep(node: try node(), returning: returning)
-    case .layer(let isStaged):
-      PreparedLayerStep(node: try node(), isStaged: isStaged, readyBuilders: readyBuilders)
-    case .resync(let awaits): ResyncZooKeeperStep(master: try node(), awaitsQuorum: awaits)
-    case .newSystemDisk(let metadata): MachineStep(node: try node(), reinstalling: metadata)
-    case .stageOverlay: try recoveryStep(for: planned, on: node)
-    case .replan: ReplanStep(master: try node())
-    case .saveSurvivor(let names): SaveSurvivorStep(survivors: names.compactMap(spec.node))
-    case .remove(let former):
-      RemoveStep(node: try node(), disks: planned.erasedDisks, formerAgents: former)
-    case .markGone(let former): MarkGoneStep(node: try node().name, agents: former)
-    case .eraseDisks(let masters):
-      EraseDisksStep(disks: planned.erasedDisks, masters: masters.compactMap(spec.node))
-    case .deleteDisks(let kept):
-      DeleteDisksStep(hypervisor: try hypervisor(), disks: planned.erasedDisks, keptAgents: kept)
-    case .reimage(let saves, let isForced):
+    return switch planned.action {
+    case .network(let host): NetworkStep(hypervisor: try hypervisor(host))
+    case .pool(let host): PoolStep(hypervisor: try hypervisor(host))
+    case .baseImage(let host): BaseImageStep(hypervisor: try hypervisor(host))
+    case .drain(let name): DrainStep(agent: try node(name).name)
+    case .quorumGuard(let name): QuorumGuardStep(master: try node(name))
+    case .saveSurvivor(let among): SaveSurvivorStep(survivors: among.compactMap(spec.node))
+    case .remove(let name, let markingGone):
+      RemoveStep(node: try node(name), disks: planned.erasedDisks, formerAgents: markingGone)
+    case .reimage(let name, let savesCheckpoint, let isForced):
       ReimageStep(
-        agent: try node(), savesCheckpoint: saves, isForced: isForced, losses: planned.losses)
-    case .recoverAgent(let volumes): RecoverAgentStep(agent: try node(), volumes: volumes)
-    case .recordMigration(let hosts): RecordMigrationStep(node: try node(), hosts: hosts)
-    case .stop(let mode): StopStep(node: try node(), mode: mode)
-    case .start(let applies): StartStep(node: try node(), appliesChanges: applies)
-    case .restart(let mode, let applies):
-      RestartStep(node: try node(), appliesChanges: applies, mode: mode)
-    case .snapshot(let action, let name):
-      SnapshotStep(action: action, name: name, losses: planned.losses)
-    case .destroy(let keepsImage):
-      DestroyStep(hypervisor: try hypervisor(), losses: planned.losses, keepsImage: keepsImage)
-    case .reachable(let isAssumed): ReachableStep(node: try node(), isAssumedInstalled: isAssumed)
+        agent: try node(name), savesCheckpoint: savesCheckpoint, isForced: isForced,
+        losses: planned.losses)
+    case .resumeAgent(let name): ResumeAgentStep(agent: try node(name))
+    case .layerBuilder(let name, let isStaged),
+      .preparedLayer(let name, let isStaged):
+      PreparedLayerStep(node: try node(name), isStaged: isStaged, readyBuilders: readyBuilders)
+    case .stop(let name, let mode): StopStep(node: try node(name), mode: mode)
+    case .createSnapshot(let name):
+      SnapshotStep(action: .create, name: name, losses: planned.losses)
+    case .revertSnapshot(let name):
+      SnapshotStep(action: .revert, name: name, losses: planned.losses)
+    case .deleteSnapshot(let name):
+      SnapshotStep(action: .delete, name: name, losses: planned.losses)
+    case .deleteDisks(let host, let keptAgents):
+      DeleteDisksStep(
+        hypervisor: try hypervisor(host), disks: planned.erasedDisks, keptAgents: keptAgents)
+    case .destroy(let host, let keepsImage):
+      DestroyStep(hypervisor: try hypervisor(host), losses: planned.losses, keepsImage: keepsImage)
+    case .machine(let name, let returning): MachineStep(node: try node(name), returning: returning)
+    case .newSystemDisk(let name, let metadata):
+      MachineStep(node: try node(name), reinstalling: metadata)
+    case .replan(let name): ReplanStep(master: try node(name))
+    case .start(let name, let appliesChanges):
+      StartStep(node: try node(name), appliesChanges: appliesChanges)
+    case .reachable(let name, let isAssumedInstalled):
+      ReachableStep(node: try node(name), isAssumedInstalled: isAssumedInstalled)
+    case .authorizedKeys(let name): AuthorizedKeysStep(node: try node(name))
+    case .resolvers(let name): ResolversStep(node: try node(name))
+    case .disks(let name): DisksStep(node: try node(name))
+    case .autostart(let host): AutostartStep(hypervisor: try hypervisor(host))
+    case .recordMigration(let name, let copiesOn):
+      RecordMigrationStep(node: try node(name), hosts: copiesOn)
+    case .stepClock(let name): StepClockStep(node: try node(name))
+    case .reactivate(let name): ReactivateStep(agent: try node(name))
+    case .preScripts(let name): ScriptsStep(node: try node(name), phase: .beforePrerequisites)
+    case .time(let name): TimeStep(node: try node(name))
+    case .prerequisites(let name): PrerequisitesStep(node: try node(name))
+    case .ipDetect(let name): IPDetectStep(node: try node(name))
+    case .reachPeers(let name): ReachPeersStep(node: try node(name))
     case .upgradeGate(let leaving, let excused): UpgradeGateStep(leaving: leaving, excused: excused)
-    case .generate(let referenceNodes, let releases):
+    case .backup: BackupStep()
+    case .uploadInstaller(let name): UploadInstallerStep(node: try node(name))
+    case .generate(let name, let referenceNodes, let upgradesFrom):
       GenerateStep(
-        node: try node(), referenceNodes: referenceNodes.compactMap(spec.node),
-        upgradesFrom: releases,
-        upgradeScripts: upgradeScripts)
-    case .upgradeMasters(let releases):
-      UpgradeMastersStep(
-        masters: plannedMasters, upgradesFrom: releases,
-        upgrade: NodeUpgrade(scripts: upgradeScripts.input))
-    case .health(let excluded): HealthStep(excluded: excluded, untested: Set(plan.trialAgents))
-    case .trial(let agents, let excluded):
-      TrialStep(agents: agents.compactMap(spec.node), health: HealthStep(excluded: excluded))
-    }
-  }
-
-  private func recoveryStep(
-    for planned: PlannedStep, on node: () throws(ForgeError) -> NodeSpec
-  ) throws(ForgeError) -> any Step {
-    switch planned.id.kind {
-    case .fenceMaster: RebuildStateStep(master: try node(), part: .fenceTarget)
-    case .finishRebuild: RebuildStateStep(master: try node(), part: .finish)
-    case .stageBackup:
-      StageBackupStep(master: try node(), replacesOverlay: planned.arguments == .stageOverlay)
-    case .repairEpoch: RepairEpochStep(master: try node())
-    case .replaceData: ReplaceDataStep(master: try node())
-    case .resumeServices: ResumeServicesStep(master: try node(), losses: planned.losses)
+        node: try node(name), referenceNodes: referenceNodes.compactMap(spec.node),
+        upgradesFrom: upgradesFrom, upgradeScripts: upgradeScripts)
+    case .serve(let name): ServeStep(node: try node(name), installer: installer)
+    case .verifyServed: VerifyServedStep(installer: installer)
+    case .fetch(let name): FetchStep(node: try node(name))
+    case .preflight(let name): PreflightStep(node: try node(name), installer: installer.input)
+    case .stagePackages(let name): StagePackagesStep(node: try node(name))
+    case .fetchPackages(let name): FetchPackagesStep(node: try node(name), upgrade: upgrade)
+    case .fenceMaster(let name): RebuildStateStep(master: try node(name), part: .fenceTarget)
+    case .installMaster(let name): InstallStep(node: try node(name), installer: installer.input)
+    case .upgradeMasters(let from):
+      UpgradeMastersStep(masters: plannedMasters, upgradesFrom: from, upgrade: upgrade)
+    case .stageBackup(let name, let replacesOverlay):
+      StageBackupStep(master: try node(name), replacesOverlay: replacesOverlay)
+    case .replaceData(let name): ReplaceDataStep(master: try node(name))
+    case .resumeServices(let name):
+      ResumeServicesStep(master: try node(name), losses: planned.losses)
+    case .repairEpoch(let name): RepairEpochStep(master: try node(name))
+    case .resyncZooKeeper(let name, let awaitsQuorum):
+      ResyncZooKeeperStep(master: try node(name), awaitsQuorum: awaitsQuorum)
+    case .copyReplicatedLog(let masters): CopyReplicatedLogStep(masters: try masters.map(node))
+    case .quorum: QuorumStep()
     case .restoreEtcdKeys: LoadDatabaseStep(part: .keys)
     case .restoreUsers: LoadDatabaseStep(part: .users)
     case .restoreMesos: RestoreMesosStep()
-    case .restartClients: RestartClientsStep(node: try node())
-    case .copyReplicatedLog:
-      CopyReplicatedLogStep(masters: planned.losses.compactMap { $0.key.node.flatMap(spec.node) })
-    case .resetAgent: ResetAgentStep(agent: try node())
-    default: try planned.id.require(nil as (any Step)?, "restore or repair")
+    case .restartClients(let name): RestartClientsStep(node: try node(name))
+    case .finishRebuild(let name): RebuildStateStep(master: try node(name), part: .finish)
+    case .resetAgent(let name): ResetAgentStep(agent: try node(name))
+    case .upgradeAgent(let name, let isFirstBatch):
+      UpgradeAgentStep(agent: try node(name), isFirstBatch: isFirstBatch, upgrade: upgrade)
+    case .markGone(let name, let agents): MarkGoneStep(node: try node(name).name, agents: agents)
+    case .installAgent(let name): InstallStep(node: try node(name), installer: installer.input)
+    case .recoverAgent(let name, let volumes):
+      RecoverAgentStep(agent: try node(name), volumes: volumes)
+    case .join(let name): JoinStep(agent: try node(name))
+    case .postScripts(let name): ScriptsStep(node: try node(name), phase: .afterInstall)
+    case .attributes(let name): AttributesStep(agent: try node(name))
+    case .rejoin(let name): RejoinStep(node: try node(name))
+    case .restart(let name, let mode, let appliesChanges):
+      RestartStep(node: try node(name), appliesChanges: appliesChanges, mode: mode)
+    case .retire(let name): RetireStep(agent: name)
+    case .health(let excluded): HealthStep(excluded: excluded, untested: Set(plan.trialAgents))
+    case .trial(let agents, let excluded):
+      TrialStep(agents: agents.compactMap(spec.node), health: HealthStep(excluded: excluded))
+    case .eraseDisks(let guarding):
+      EraseDisksStep(disks: planned.erasedDisks, masters: guarding.compactMap(spec.node))
+    case .unplanned: throw fault("was not planned")
     }
   }
 
   private var plannedMasters: [NodeSpec] {
     spec.nodes(.master).filter { master in plan.steps.contains { $0.id.node == master.name } }
-  }
-}
-
-extension StepID {
-  fileprivate func require<Value>(_ value: Value?, _ what: String) throws(ForgeError) -> Value {
-    guard let value else {
-      throw ForgeError(
-        .internalFault, "can only be planned for \(what)", on: description, disposition: .final)
-    }
-    return value
   }
 }

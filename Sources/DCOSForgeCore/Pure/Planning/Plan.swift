@@ -1,7 +1,10 @@
 package import ForgeModel
 
 package struct PlannedStep: Hashable, Sendable {
-  package var id: StepID
+  package var action: StepAction {
+    didSet { id = action.id }
+  }
+  package private(set) var id: StepID
   /// The difference between the observed and the wanted state that makes the step necessary.
   package var reason: String
   /// The steps that must succeed first.
@@ -15,17 +18,17 @@ package struct PlannedStep: Hashable, Sendable {
   /// Whether the step may exceed `parallel.preparations`, because the whole run waits for it. Only
   /// the default limit may be exceeded, never one that is set in the cluster file.
   package var mayExceedPreparationLimit = false
-  package var arguments: StepArguments?
   package var losses: [Loss] = []
   package var erasedDisks: [VolumeID] { losses.compactMap(\.erasedDisk) }
   /// Whether the step does more than check or wait.
   package var changes: Bool { id.kind.row.changes }
 
   package init(
-    _ id: StepID, reason: String, requires: [StepID] = [], after: [StepID] = [],
+    _ action: StepAction, reason: String, requires: [StepID] = [], after: [StepID] = [],
     limit: Duration
   ) {
-    self.id = id
+    self.action = action
+    id = action.id
     self.reason = reason
     self.requires = requires
     self.after = after
@@ -123,8 +126,8 @@ package struct Plan: Hashable, Sendable {
       var step = step
       step.requires.removeAll(where: isSkipped)
       step.after.removeAll(where: isSkipped)
-      if case .health(let excluded)? = step.arguments {
-        step.arguments = .health(excluded: excluded.union(skipped))
+      if case .health(let excluded) = step.action {
+        step.action = .health(excluded: excluded.union(skipped))
       }
       return step
     }

@@ -216,7 +216,10 @@ import Testing
     backup.listings["slaves.json"] = Array(
       #"{"slaves":[{"id":"\#(agent)","hostname":"10.1.1.13","active":true}]}"#.utf8)
     let plan = try restore(on: cluster(), force: true).plan
-    #expect(plan.steps.contains { $0.arguments == .stageOverlay } == isRestored)
+    #expect(
+      plan.steps.contains {
+        $0.action == .stageBackup(Samples.name("lxzk01"), replacesOverlay: true)
+      } == isRestored)
     #expect(plan.warnings.contains { $0.contains("docker network rm") } == (id == "lost"))
   }
 }

@@ -287,7 +287,7 @@ import Testing
   @Test func resumedSystemDiskReplacementPlansToRecoverTheAgentsPersistentVolumes() throws {
     bench.cluster.plant(.hasVolume(first, "db"))
     bench.changeDomain("lxb001") { $0.metadata?.pending = [.reimage] }
-    #expect(try bench.plan().steps.contains { $0.arguments == .recoverAgent(volumes: ["db"]) })
+    #expect(try bench.plan().steps.contains { $0.action == .recoverAgent(first, volumes: ["db"]) })
   }
 
   @Test func plainWipeErasesAllDisksOfAnAgentWhoseSystemDiskReplacementWasInterrupted() throws {

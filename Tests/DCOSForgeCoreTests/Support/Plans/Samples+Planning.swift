@@ -85,12 +85,12 @@ extension Samples {
 extension Plan {
   /// These are the DC/OS versions from which the plan upgrades.
   var releases: [DCOSVersion] {
-    for case .generate(_, let versions)? in steps.map(\.arguments) { return versions }
+    for case .generate(_, _, let versions) in steps.map(\.action) { return versions }
     return []
   }
 
   var interruptedAgents: Set<IPv4Address> {
-    for case .upgradeGate(_, let excused)? in steps.map(\.arguments) { return excused }
+    for case .upgradeGate(_, let excused) in steps.map(\.action) { return excused }
     return []
   }
 }

@@ -75,7 +75,7 @@ package struct AdoptImported: Sendable {
         records[node.name] = .failure(error)
       }
       let limit = StepKind.adopt.row.limit(spec.limits)
-      steps.append(PlannedStep(StepID(.adopt, node.name), reason: reason, limit: limit))
+      steps.append(PlannedStep(.unplanned(StepID(.adopt, node.name)), reason: reason, limit: limit))
     }
     return Prepared(plan: Plan(steps: steps), records: records)
   }

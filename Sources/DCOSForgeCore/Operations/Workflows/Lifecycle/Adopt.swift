@@ -118,7 +118,8 @@ package struct Adopt: Sendable {
     reasons += kept.keys.sorted().map { ($0, "its kept disks are of another generation") }
     let steps = reasons.map { name, reason in
       PlannedStep(
-        StepID(.adopt, name), reason: reason, limit: StepKind.adopt.row.limit(spec.limits))
+        .unplanned(StepID(.adopt, name)), reason: reason,
+        limit: StepKind.adopt.row.limit(spec.limits))
     }
     let plan = Plan(steps: steps, warnings: warnings(identity, domains, keys))
     return Prepared(plan: plan, userLine: keys.userPublicLine, machines: machines, kept: kept)

@@ -57,8 +57,7 @@ package struct Workflow: Sendable {
 
     // Finding the agents' volumes that a surviving master does not know is slow, so it is done only
     // if the plan recreates the other masters from that master's data.
-    for case .saveSurvivor(let masters)? in plan.steps.map(\.arguments) where plan.refusals.isEmpty
-    {
+    for case .saveSurvivor(let masters) in plan.steps.map(\.action) where plan.refusals.isEmpty {
       let observer = Observer(
         blueprint: planner.blueprint, context: context, connections: connections)
       observed.volumesLostByRebuild = await observer.volumes(unknownTo: masters)

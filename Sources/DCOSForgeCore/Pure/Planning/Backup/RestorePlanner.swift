@@ -61,14 +61,14 @@ struct RestorePlanner {
           + "that is older than the masters, \(cure)"
       ]
     }
-    for index in steps.indices where steps[index].id.kind == .stageBackup {
-      steps[index].arguments = .stageOverlay
+    for index in steps.indices {
+      guard case .stageBackup(let master, _) = steps[index].action else { continue }
+      steps[index].action = .stageBackup(master, replacesOverlay: true)
     }
     return [
       "the overlay network's subnets are restored: afterwards, reboot the nodes one at a time to "
         + "renew its routes (\(dcosforge: "restart") reboots VMs); on each agent that was "
-        + "installed "
-        + "since the backup, \(cure)"
+        + "installed since the backup, \(cure)"
     ]
   }
 
@@ -82,17 +82,17 @@ struct RestorePlanner {
     }
     let staging = offline.isEmpty ? masters.prefix(stores.contains(.users) ? 1 : 0) : masters[...]
     var steps = staging.map {
-      step(.stageBackup, $0.name, reason: "unpack the backup while the cluster runs")
+      step(.stageBackup($0.name), reason: "unpack the backup while the cluster runs")
     }
     for master in offline.isEmpty ? [] : masters {
       var replace = step(
-        .replaceData, master.name, reason: "stop \(offline.names) and replace the data")
+        .replaceData(master.name), reason: "stop \(offline.names) and replace the data")
       let services = offline.contains(.zooKeeper) ? "DC/OS's services" : "etcd"
       replace.losses = [
         Loss(.interrupt, .services, of: master.name, "\(services), on all masters at once"),
         erasure(of: stores, on: master),
       ]
-      steps += [replace, step(.resumeServices, master.name, reason: "start the services")]
+      steps += [replace, step(.resumeServices(master.name), reason: "start the services")]
     }
     if stores.contains(.zooKeeper) {
       steps.append(step(.quorum, reason: "the masters must elect a leader again"))
@@ -111,7 +111,7 @@ struct RestorePlanner {
     let clients = stores.contains(.etcd) ? spec.members : affectedMasters
     return steps
       + clients.map { node in
-        var restart = step(.restartClients, node.name, reason: "they have cached the replaced data")
+        var restart = step(.restartClients(node.name), reason: "they have cached the replaced data")
         let services = node.role.isAgent || stores == [.etcd] ? "Calico's daemons" : "logins"
         restart.losses = [Loss(.interrupt, .services, of: node.name, "\(services), for a restart")]
         return restart

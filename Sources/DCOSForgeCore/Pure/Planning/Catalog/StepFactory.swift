@@ -28,47 +28,34 @@ final class StepFactory: Sendable {
 
   /// Creates a step with its dependencies from ``StepCatalog``, plus `requires` and `after`.
   func callAsFunction(
-    _ kind: StepKind, _ node: NodeName? = nil, on hypervisor: String = "", reason: String,
-    requires: [StepID] = [], after: [StepID] = []
+    _ action: StepAction, reason: String, requires: [StepID] = [], after: [StepID] = []
   ) -> PlannedStep {
+    let (kind, node) = (action.id.kind, action.id.node)
     let row = kind.row
-    let place = node.map { placement[$0] } ?? hypervisor
+    let place = node.map { placement[$0] } ?? action.id.hypervisor ?? ""
     var step = PlannedStep(
-      StepID(kind, node, on: hypervisor), reason: reason,
+      action, reason: reason,
       requires: ids(row.requires, node, place) + requires,
       after: ids(row.after, node, place) + after, limit: row.limit(spec.limits))
     if let node, !row.losses.isEmpty { step.losses = assessor.losses(of: kind, on: node) }
-    step.arguments = arguments(of: kind)
     step.mayExceedPreparationLimit =
       spec.parallel.preparations == nil && (kind == .generate || kind == .serve)
     return step
   }
 
   func health(requiring steps: [PlannedStep], excluding nodes: Set<NodeName> = []) -> PlannedStep {
-    self(.health, reason: "verify that every component is healthy", requires: steps.map(\.id))
-      .with(.health(excluded: nodes))
+    self(
+      .health(excluded: nodes), reason: "verify that every component is healthy",
+      requires: steps.map(\.id))
   }
 
   func clock(_ node: NodeSpec, reason: String) -> PlannedStep {
     let server = spec.bootstrap.flatMap { $0.name == node.name ? nil : StepID(.stepClock, $0.name) }
-    return self(.stepClock, node.name, reason: reason, after: server.map { [$0] } ?? [])
+    return self(.stepClock(node.name), reason: reason, after: server.map { [$0] } ?? [])
   }
 
-  /// Returns a step's default arguments, which depend only on the command being planned.
-  func arguments(of kind: StepKind) -> StepArguments? {
-    let appliesChanges = [.up, .wipe, .repair].contains(request.command)
-    return switch kind {
-    case .remove: .remove(markingGone: [])
-    case .machine: .machine(returning: nil)
-    case .stop: .stop(request.rebooting.isEmpty ? .graceful : .guarded)
-    case .start: .start(appliesChanges: appliesChanges)
-    case .restart: .restart(.graceful, appliesChanges: appliesChanges)
-    case .recordMigration: .recordMigration(copiesOn: [])
-    case .resyncZooKeeper: .resync(awaitsQuorum: true)
-    case .reachable: .reachable(isAssumedInstalled: false)
-    default: nil
-    }
-  }
+  /// Whether a VM that the command starts is first changed to match the cluster file.
+  var appliesChanges: Bool { [.up, .wipe, .repair].contains(request.command) }
 
   private func ids(
     _ waits: [StepRow.Wait], _ node: NodeName?, _ hypervisor: String

@@ -23,9 +23,11 @@ struct TrialPlanner {
         && (nodeState.installReason != nil || !pending.isDisjoint(with: [.installation, .trial]))
     }
     guard !agents.isEmpty else { return [] }
-    var trial = step(.trial, reason: "verify that a task runs on each new agent")
+    var trial = step(
+      .trial(agents: agents.map(\.node.name), excluded: uninspected),
+      reason: "verify that a task runs on each new agent")
     trial.limit += LimitSpec.trialLimit * ((agents.count - 1) / LimitSpec.trialBatch)
-    return [trial.with(.trial(agents: agents.map(\.node.name), excluded: uninspected))]
+    return [trial]
   }
 
   /// Whether a backup may still have to be restored. No trial task is then launched, because a new
@@ -43,7 +45,7 @@ struct TrialPlanner {
 extension Plan {
   package var trialAgents: [NodeName] {
     for step in steps {
-      if case .trial(let agents, _)? = step.arguments { return agents }
+      if case .trial(let agents, _) = step.action { return agents }
     }
     return []
   }

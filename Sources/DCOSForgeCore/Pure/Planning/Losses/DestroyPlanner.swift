@@ -14,8 +14,8 @@ struct DestroyPlanner {
     var refusals: [ForgeError] = []
     for name in inventory.spec.hypervisors.map(\.name) {
       guard let found = inventory.hypervisors[name] else { continue }
-      var step = step(.destroy, on: name, reason: "remove everything of the cluster").with(
-        .destroy(keepsImage: keepingImage))
+      var step = step(
+        .destroy(on: name, keepsImage: keepingImage), reason: "remove everything of the cluster")
       step.losses =
         inventory.owned.filter { $0.record.hypervisor == name }.flatMap {
           assessor.removal(of: $0, erases: true)
@@ -91,13 +91,13 @@ struct DestroyPlanner {
       agents = []
     }
     let steps = inventory.spec.hypervisors.compactMap { hypervisor -> PlannedStep? in
-      var step = step(.deleteDisks, on: hypervisor.name, reason: "selected for deletion")
+      let vmMetadata = agents.filter { $0.id.hypervisor == hypervisor.name }.compactMap(\.metadata)
+        .filter { $0.agentID != nil }
+      var step = step(
+        .deleteDisks(on: hypervisor.name, keptAgents: vmMetadata), reason: "selected for deletion")
       step.losses = assessor.erasure(of: disks.filter { $0.id.hypervisor == hypervisor.name })
       step.losses += ids.filter { $0.hypervisor == hypervisor.name && PreparedLayer.owns($0.name) }
         .map { Loss(.erase, .disk($0), of: nil, "prepared layer \($0.name)") }
-      let vmMetadata = agents.filter { $0.id.hypervisor == hypervisor.name }.compactMap(\.metadata)
-        .filter { $0.agentID != nil }
-      step.arguments = .deleteDisks(keptAgents: vmMetadata)
       step.losses += Set(vmMetadata.map(\.node)).sorted().map(Loss.markGone)
       return step.losses.isEmpty ? nil : step
     }

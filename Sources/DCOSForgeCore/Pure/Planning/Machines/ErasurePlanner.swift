@@ -74,9 +74,10 @@ struct ErasurePlanner {
     let losses = nodeStates.flatMap { self.losses(of: $0, beforeNewVM: false) }
     guard !losses.isEmpty else { return [] }
     var erase = step(
-      .eraseDisks, reason: "until then, the wipe can be undone", requires: others.map(\.id))
+      .eraseDisks(guarding: masters.filter { !erasesDisksFirst(for: $0) }),
+      reason: "until then, the wipe can be undone", requires: others.map(\.id))
     erase.losses = losses
-    return [erase.with(.eraseDisks(guarding: masters.filter { !erasesDisksFirst(for: $0) }))]
+    return [erase]
   }
 
   func warnings(_ nodeStates: [NodeState]) -> [String] {

@@ -21,9 +21,9 @@ struct HypervisorPlanner {
   func infrastructureSteps(on name: String) -> [PlannedStep] {
     var steps: [PlannedStep] = []
     if let reason = networkReason(on: name) {
-      steps.append(step(.network, on: name, reason: reason))
+      steps.append(step(.network(on: name), reason: reason))
     }
-    if let reason = poolReason(on: name) { steps.append(step(.pool, on: name, reason: reason)) }
+    if let reason = poolReason(on: name) { steps.append(step(.pool(on: name), reason: reason)) }
     return steps
   }
 
@@ -46,7 +46,7 @@ struct HypervisorPlanner {
       }
       if count > 0 {
         steps.append(
-          step(.autostart, on: name, reason: "\(isOn ? "enable" : "disable") for \(count.of("VM"))")
+          step(.autostart(on: name), reason: "\(isOn ? "enable" : "disable") for \(count.of("VM"))")
         )
       }
     }
@@ -62,7 +62,7 @@ struct HypervisorPlanner {
         inventory.pool(on: name) == nil || inventory.hypervisors[name]?.poolContents != nil
       steps.append(
         step(
-          .baseImage, on: name,
+          .baseImage(on: name),
           reason: isPoolListed ? "the image is not in the pool" : "the image may not be in the pool"
         ))
     }
@@ -102,7 +102,7 @@ struct HypervisorPlanner {
       let reason =
         "VM is on \(vm.record.hypervisor); its disks on \(hosts.joined(separator: ", ")) "
         + "are outdated"
-      return step(.recordMigration, name, reason: reason).with(.recordMigration(copiesOn: hosts))
+      return step(.recordMigration(name, copiesOn: hosts), reason: reason)
     }
   }
 

@@ -16,7 +16,8 @@ struct MachinePlanner {
     let node = nodeState.node
     var steps: [PlannedStep] = []
     if request.rebooting.contains(node.name) {
-      steps.append(step(.stop, node.name, reason: "it takes its address when it boots"))
+      steps.append(
+        step(.stop(node.name, mode: .guarded), reason: "it takes its address when it boots"))
       if node.role == .master { steps[0].limit += inventory.spec.limits.quorum }
     }
     if nodeState.isAssumedInstalled, !nodeState.reusesSystemDisk {
@@ -28,12 +29,12 @@ struct MachinePlanner {
     if let reason = machineReason(nodeState), !nodeState.needsRollingRestart {
       steps.append(
         step(
-          .machine, node.name, reason: reason,
+          machineAction(nodeState), reason: reason,
           // The layer is built even if the DC/OS configuration is rejected, because it makes the
           // next run faster.
           requires: masterListChecks(before: nodeState) + [build?.serve].compactMap(\.self),
           after: build.map { [StepID(.preparedLayer, $0.builder)] } ?? []
-        ).with(machineArguments(nodeState)))
+        ))
       // A master that starts from a prepared layer may exceed the default `parallel.preparations`,
       // because it only has to boot and the quorum needs every master.
       steps[steps.count - 1].mayExceedPreparationLimit =
@@ -65,21 +66,21 @@ struct MachinePlanner {
       ?? (isUnconfirmed ? "first boot not confirmed" : nil)
     {
       steps.append(
-        step(.reachable, node.name, reason: reason).with(
-          .reachable(isAssumedInstalled: nodeState.isAssumedInstalled)))
+        step(
+          .reachable(node.name, isAssumedInstalled: nodeState.isAssumedInstalled), reason: reason))
     }
     return steps + starts.stepsAfterBoot(nodeState)
   }
 
   private func layerSteps(_ build: LayerBuild) -> [PlannedStep] {
     let layer = step(
-      .preparedLayer, build.builder, reason: "not built yet; later VMs start from it",
+      .preparedLayer(build.builder, isStaged: build.isStaged),
+      reason: "not built yet; later VMs start from it",
       requires: [build.serve].compactMap(\.self),
       after: build.previous.map { [StepID(.preparedLayer, $0)] } ?? [])
-    let builder = step(.layerBuilder, build.builder, reason: "while DC/OS is generated")
-    return (build.serve == nil ? [layer] : [builder, layer]).map {
-      $0.with(.layer(isStaged: build.isStaged))
-    }
+    let builder = step(
+      .layerBuilder(build.builder, isStaged: build.isStaged), reason: "while DC/OS is generated")
+    return build.serve == nil ? [layer] : [builder, layer]
   }
 
   /// Returns the `reachable` steps that must succeed before a master without VM or disks is
@@ -97,10 +98,11 @@ struct MachinePlanner {
     }
   }
 
-  private func machineArguments(_ nodeState: NodeState) -> StepArguments {
-    if unlistedMasters.contains(nodeState.node.name) { return .replan }
+  private func machineAction(_ nodeState: NodeState) -> StepAction {
+    let name = nodeState.node.name
+    if unlistedMasters.contains(name) { return .replan(name) }
     guard nodeState.outcome == .newSystemDisk else {
-      return .machine(returning: nodeState.restoredMetadata)
+      return .machine(name, returning: nodeState.restoredMetadata)
     }
     var metadata = blueprint.metadata(nodeState.node)
     metadata.pending.formUnion([.recovery, .disks])
@@ -111,7 +113,7 @@ struct MachinePlanner {
       nodeState.replacesDisks
       ? nodeState.storage.system.id.name : nodeState.storage.metadata?.replacedDisk
     if nodeState.keepsMasterData { metadata.awaitsQuorumVerification = false }
-    return .newSystemDisk(metadata)
+    return .newSystemDisk(name, metadata: metadata)
   }
 
   private func machineReason(_ nodeState: NodeState) -> String? {

@@ -11,8 +11,9 @@ struct ReimagePlanner {
     guard nodeState.keepsDataDisks else { return [] }
     let name = nodeState.node.name
     let isAgent = nodeState.node.role.isAgent
-    let recovery = step(.recoverAgent, name, reason: "must return with its persistent volumes")
-      .with(.recoverAgent(volumes: Set(nodeState.agent?.volumes.map(\.id) ?? [])))
+    let recovery = step(
+      .recoverAgent(name, volumes: Set(nodeState.agent?.volumes.map(\.id) ?? [])),
+      reason: "must return with its persistent volumes")
     guard let vm = nodeState.reimagedVM else { return isAgent ? [recovery] : [] }
     let isForced = request.reimaging.contains(name) && request.force
     let listed = try? nodeState.systemVolumes?.get()
@@ -21,7 +22,7 @@ struct ReimagePlanner {
       !vm.metadata.isCheckpointFinal && (listed != nil || !hasSavedCheckpoint && !isForced)
     let mounts = vm.metadata.dataDisks.map(\.mount).joined(separator: ", ")
     var reimage = step(
-      .reimage, name,
+      .reimage(name, savesCheckpoint: savesCheckpoint, isForced: isForced),
       reason: "erase the system disk" + (mounts.isEmpty ? "" : "; keep \(mounts)"))
     if request.reimaging.count > 1 { reimage.reason += "; one agent at a time" }
     reimage.losses = assessor.losses(reimaging: vm, volumes: listed?.ids ?? [])
@@ -32,7 +33,6 @@ struct ReimagePlanner {
       let detail = "any persistent volumes on its system disk, which cannot be listed now"
       reimage.losses.append(Loss(.erase, .data, of: name, detail))
     }
-    reimage.arguments = .reimage(savesCheckpoint: savesCheckpoint, isForced: isForced)
     guard !isAgent else { return [reimage, recovery] }
     // Replacing an agent's system disk waits until the bootstrap node and the masters are
     // reachable. Replacing the system disk of one of those nodes must not wait for that.

@@ -19,14 +19,14 @@ struct RemovalPlanner {
     if needsQuorumGuard(nodeState) {
       steps.append(
         step(
-          .quorumGuard, node.name, reason: "the other masters must keep the quorum without it",
+          .quorumGuard(node.name), reason: "the other masters must keep the quorum without it",
           requires: agentSteps(before: node), after: startingMasterSteps))
     }
     let isFull = erasure.erasesDisksFirst(for: node.name)
     let erased = erasure.losses(of: nodeState, beforeNewVM: true)
     guard nodeState.isReplaced || !erased.isEmpty else { return steps }
     var remove = step(
-      .remove, node.name, reason: removeReason(nodeState, erases: !erased.isEmpty),
+      .remove(node.name), reason: removeReason(nodeState, erases: !erased.isEmpty),
       requires: agentSteps(before: node)
         + (node.role == .master ? spec.nodes(.master) : []).map { StepID(.quorumGuard, $0.name) })
     if nodeState.isReplaced, let vm = nodeState.vm {
@@ -37,7 +37,7 @@ struct RemovalPlanner {
     guard isFull, !erased.isEmpty else { return steps + [remove] }
     remove.losses.append(Loss(.erase, .undo, of: node.name, "the chance to undo the wipe"))
     if leavesMesos(node), case let former = erasure.agents(of: nodeState), !former.isEmpty {
-      remove.arguments = .remove(markingGone: former)
+      remove.action = .remove(node.name, markingGone: former)
       remove.losses.append(.markGone(node.name))
       remove.limit += spec.limits.join
     }
@@ -59,7 +59,7 @@ struct RemovalPlanner {
   private func mesosSteps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
     let former = erasure.agents(of: nodeState)
-    let drain = step(.drain, name, reason: "drain tasks before removal", after: startingMasterSteps)
+    let drain = step(.drain(name), reason: "drain tasks before removal", after: startingMasterSteps)
     // With a full pool, `remove` marks the agent gone, and the drain shows that Mesos answers.
     if erasure.erasesDisksFirst(for: name), !former.isEmpty { return [drain] }
     let hasTasks =
@@ -76,10 +76,10 @@ struct RemovalPlanner {
       installsPrerequisites && !spec.dcos.version.endsUnreachableTasks
       || spec.nodes(.master).contains(where: isRemovedWhileOn)
     let markGone = step(
-      .markGone, name, reason: "its apps give up their persistent volumes",
+      .markGone(name, agents: former), reason: "its apps give up their persistent volumes",
       requires: isUrgent ? [] : [StepID(.reachable, name), StepID(.preflight, name)],
       after: startingMasterSteps)
-    return (hasTasks ? [drain] : []) + [markGone.with(.markGone(former))]
+    return (hasTasks ? [drain] : []) + [markGone]
   }
 
   /// Returns whether the node leaves Mesos and the ensemble gracefully, as all do that are not
@@ -166,7 +166,7 @@ struct RemovalPlanner {
     }
     var steps = inventory.departed.filter(\.metadata.mayRetire).map { (_, metadata) in
       step(
-        .retire, metadata.node, reason: "removed from the cluster file; its disks are kept",
+        .retire(metadata.node), reason: "removed from the cluster file; its disks are kept",
         requires: everything)
     }
     // Retiring all agents needs a confirmation, because a line that is missing from the cluster
@@ -199,7 +199,7 @@ extension Plan {
     let limit = spec.limits.join
     self.init(
       steps: addresses.keys.sorted().map {
-        PlannedStep(StepID(.reactivate, $0), reason: "drained, but not wiped", limit: limit)
+        PlannedStep(.reactivate($0), reason: "drained, but not wiped", limit: limit)
       })
   }
 }

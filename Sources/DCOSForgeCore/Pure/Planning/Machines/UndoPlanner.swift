@@ -26,7 +26,7 @@ struct UndoPlanner {
     for node in nodes {
       switch review.targets[node] {
       case .oldVM(let vm): generations[node] = vm.metadata.generation
-      case .reimagedVM: steps.append(step(.resumeAgent, node, reason: "keeps its system disk"))
+      case .reimagedVM: steps.append(step(.resumeAgent(node), reason: "keeps its system disk"))
       case .disk(let disk):
         generations[node] = disk.generation
         steps += inventory.vm(of: node).map { removalSteps(of: $0, returningTo: disk) } ?? []
@@ -49,7 +49,7 @@ struct UndoPlanner {
 
   private func removalSteps(of vm: VM, returningTo disk: KeptDisk) -> [PlannedStep] {
     let name = vm.metadata.node
-    var remove = step(.remove, name, reason: "erases the new VM, to return to \(disk.id.name)")
+    var remove = step(.remove(name), reason: "erases the new VM, to return to \(disk.id.name)")
     // Where only the system disk was replaced, the data disks and the agent ID stay.
     let keepsData = disk.generation == vm.metadata.generation
     let system = inventory.blueprint.identity.disks(of: vm)[0].id
@@ -66,8 +66,8 @@ struct UndoPlanner {
       id != disk.metadata?.agentID, inventory.hasRunningQuorum(),
       !request.undoing.contains(where: { spec.node($0)?.role == .master })
     else { return [labelingLossesAsNewVM(remove)] }
-    let drains = request.force ? [] : [step(.drain, name, reason: "the new agent leaves Mesos")]
-    remove.arguments = .remove(markingGone: [FormerAgent(vm, id: id)])
+    let drains = request.force ? [] : [step(.drain(name), reason: "the new agent leaves Mesos")]
+    remove.action = .remove(name, markingGone: [FormerAgent(vm, id: id)])
     remove.losses.append(.markGone(name))
     remove.requires += drains.map(\.id)
     remove.limit += spec.limits.join

@@ -36,9 +36,7 @@ struct PowerPlanner {
       }
     } else {
       for index in selected.indices { selected[index].needsRollingRestart = true }
-      steps += restarts.steps(selected, after: steps.map(\.id)).map {
-        $0.with(.restart(mode, appliesChanges: false))
-      }
+      steps += restarts.steps(selected, after: steps.map(\.id), mode: mode)
     }
 
     let offline = all.filter { !names.contains($0.node.name) && $0.transition != .keep }
@@ -127,8 +125,9 @@ struct PowerPlanner {
     ].map { $0.map(\.name).filter(on.contains) }.filter { !$0.isEmpty }
     return zip(groups, [[]] + groups).flatMap { group, before in
       group.map {
-        step(.stop, $0, reason: "VM is running", requires: before.map { StepID(.stop, $0) }).with(
-          .stop(mode))
+        step(
+          .stop($0, mode: mode), reason: "VM is running", requires: before.map { StepID(.stop, $0) }
+        )
       }
     }
   }

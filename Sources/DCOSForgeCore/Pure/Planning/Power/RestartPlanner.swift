@@ -16,18 +16,20 @@ struct RestartPlanner {
     return nodeStates.filter {
       $0.awaitsRejoin && !$0.needsRollingRestart && $0.node.role != .bootstrap
         && $0.installReason == nil
-    }.map { step(.rejoin, $0.node.name, reason: "not seen back since it was resized") }
+    }.map { step(.rejoin($0.node.name), reason: "not seen back since it was resized") }
   }
 
   /// Returns the restarts: the bootstrap node, one master at a time, then the agents in batches.
-  func steps(_ nodeStates: [NodeState], after others: [StepID]) -> [PlannedStep] {
+  func steps(_ nodeStates: [NodeState], after others: [StepID], mode: StopMode = .graceful)
+    -> [PlannedStep]
+  {
     let rolling = Dictionary(
       uniqueKeysWithValues: nodeStates.filter(\.needsRollingRestart).map { ($0.node.name, $0) })
     guard !rolling.isEmpty else { return [] }
     func restart(_ node: NodeSpec, after previous: some Collection<NodeSpec>) -> PlannedStep {
       let changes = rolling[node.name]?.transition.appliedChanges ?? []
       return step(
-        .restart, node.name,
+        .restart(node.name, mode: mode, appliesChanges: step.appliesChanges),
         reason: (changes.map(\.description) + [downtime(of: node, rolling[node.name]?.agent)])
           .joined(
             separator: "; "),

@@ -12,15 +12,16 @@ struct StartPlanner {
     let name = nodeState.node.name
     let isUnreachable = nodeState.observation != .notRunning
     var reachable = step(
-      .reachable, name,
+      .reachable(name, isAssumedInstalled: nodeState.isAssumedInstalled),
       reason: isUnreachable ? nodeState.missingFactsReason ?? "" : "already installed")
     // This step does not count against `parallel.preparations`, the limit on nodes that are being
     // set up at once. Otherwise, the first master could use up the limit while it waits for a
     // quorum with masters that cannot boot.
     reachable.usesPreparationSlot = false
-    reachable.arguments = .reachable(isAssumedInstalled: nodeState.isAssumedInstalled)
     guard case .start = nodeState.transition else { return [reachable] + stepsAfterBoot(nodeState) }
-    return [step(.start, name, reason: reason(nodeState)), reachable]
+    return [
+      step(.start(name, appliesChanges: step.appliesChanges), reason: reason(nodeState)), reachable,
+    ]
       + stepsAfterBoot(nodeState)
   }
 
@@ -57,24 +58,24 @@ struct StartPlanner {
       let mayBeDrained =
         node.role.isAgent && blueprint.spec.dcos.version.drainsAgents
         && nodeState.storage.metadata?.pending.contains(.gone) != true
-      return [step(.disks, node.name, reason: "mount the kept disks, and grow them if need be")]
+      return [step(.disks(node.name), reason: "mount the kept disks, and grow them if need be")]
         + (mayBeDrained && nodeState.isAssumedInstalled
-          ? [step(.reactivate, node.name, reason: "it may have been drained")] : [])
+          ? [step(.reactivate(node.name), reason: "it may have been drained")] : [])
     }
     if transition.createsVM, nodeState.keepsDataDisks {
       let more = node.role.isAgent ? ", and restore the checkpoint" : ""
-      return [step(.disks, node.name, reason: "mount the kept disks" + more)]
+      return [step(.disks(node.name), reason: "mount the kept disks" + more)]
     }
     guard !transition.createsVM else {
       let disks = DataDisk.text(node.size.dataDisks)
-      return disks.map { [step(.disks, node.name, reason: "format and mount \($0)")] } ?? []
+      return disks.map { [step(.disks(node.name), reason: "format and mount \($0)")] } ?? []
     }
     var steps: [PlannedStep] = []
     let pending = nodeState.vm?.metadata.pending ?? []
     let isResized =
       nodeState.facts == nil && transition.appliedChanges.contains(where: \.needsFileSystemChange)
     if pending.contains(.disks) || isResized {
-      steps.append(step(.disks, node.name, reason: "mount new disks and grow the file systems"))
+      steps.append(step(.disks(node.name), reason: "mount new disks and grow the file systems"))
     }
     if let state = nodeState.vm?.record.state, state == .paused || state == .saved {
       steps.append(
@@ -82,7 +83,7 @@ struct StartPlanner {
     }
     if nodeState.vm?.metadata.awaitsReactivation == true, nodeState.facts?.dcos.isFinished != false
     {
-      steps.append(step(.reactivate, node.name, reason: "drained by an interrupted run"))
+      steps.append(step(.reactivate(node.name), reason: "drained by an interrupted run"))
     }
     return steps
   }

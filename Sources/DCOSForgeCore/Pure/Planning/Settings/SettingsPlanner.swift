@@ -18,11 +18,12 @@ struct SettingsPlanner {
       && blueprint.request.command.canRunStep(.machine)
     let keys = isSeeded ? blueprint.unseededKeySummary : keysReason(nodeState)
     let reasons = [
-      (StepKind.authorizedKeys, keys), (.resolvers, resolversReason(nodeState)),
+      (StepAction.authorizedKeys(nodeState.node.name), keys),
+      (.resolvers(nodeState.node.name), resolversReason(nodeState)),
     ]
-    return reasons.compactMap { kind, reason in
-      guard let reason, blueprint.request.command.canRunStep(kind) else { return nil }
-      return step(kind, nodeState.node.name, reason: reason)
+    return reasons.compactMap { action, reason in
+      guard let reason, blueprint.request.command.canRunStep(action.id.kind) else { return nil }
+      return step(action, reason: reason)
     }
   }
 
@@ -30,7 +31,7 @@ struct SettingsPlanner {
   func keySteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     nodeStates.flatMap { nodeState -> [PlannedStep] in
       let steps = steps(nodeState)
-      var reachable = step(.reachable, nodeState.node.name, reason: "its keys are out of date")
+      var reachable = step(.reachable(nodeState.node.name), reason: "its keys are out of date")
       reachable.usesPreparationSlot = false
       return steps.isEmpty ? [] : [reachable] + steps
     }

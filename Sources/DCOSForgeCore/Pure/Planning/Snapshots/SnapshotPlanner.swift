@@ -79,8 +79,8 @@ struct SnapshotPlanner {
   /// Returns a plan that first stops the cluster as `stop` does, so that masters and agents agree
   /// on the cluster's state.
   private func plan(creatingSnapshot name: String) -> Plan {
-    let create = step(.createSnapshot, reason: "all VMs are off; all are started afterwards").with(
-      .snapshot(.create, name: name))
+    let create = step(
+      .createSnapshot(name: name), reason: "all VMs are off; all are started afterwards")
     return snapshotPlan(
       stops + [create],
       refusals: inventory.owned.compactMap { conflicts.usageRefusal(starting: $0) })
@@ -88,8 +88,7 @@ struct SnapshotPlanner {
 
   private func plan(restoringSnapshot name: String) -> Plan {
     let on = inventory.owned.filter(\.record.state.hasLiveMemoryState)
-    var revert = step(.revertSnapshot, reason: "all VMs are off").with(
-      .snapshot(.revert, name: name))
+    var revert = step(.revertSnapshot(name: name), reason: "all VMs are off")
     let starts = startAll(
       inventory.owned.filter { part(of: name, in: $0) != nil || !$0.metadata.mayRetire })
     revert.requires =
@@ -118,9 +117,8 @@ struct SnapshotPlanner {
     }
     let stops = on.map { vm in
       part(of: name, in: vm) == nil
-        ? step(.stop, vm.metadata.node, reason: "not in the snapshot; it retires").with(
-          .stop(.forced))
-        : step(.stop, vm.metadata.node, reason: "its state is discarded").with(.stop(.immediate))
+        ? step(.stop(vm.metadata.node, mode: .forced), reason: "not in the snapshot; it retires")
+        : step(.stop(vm.metadata.node, mode: .immediate), reason: "its state is discarded")
     }
     let refusals = inventory.owned.compactMap { vm -> ForgeError? in
       guard let part = part(of: name, in: vm) else { return conflicts.retirementRefusal(vm) }
@@ -160,15 +158,18 @@ struct SnapshotPlanner {
   }
 
   private func plan(deletingSnapshot name: String, labeled label: String) -> Plan {
-    var delete = step(.deleteSnapshot, reason: "selected for deletion")
+    var delete = step(.deleteSnapshot(name: name), reason: "selected for deletion")
     delete.losses = [Loss(.erase, .snapshot(name), of: nil, "snapshot \(label)")]
-    return Plan(ordering: [delete.with(.snapshot(.delete, name: name))])
+    return Plan(ordering: [delete])
   }
 
   private func startAll(_ vms: [VM]) -> [PlannedStep] {
     Set(inventory.owned.map(\.record.hypervisor)).sorted().flatMap(
       HypervisorPlanner(inventory: inventory, step: step).infrastructureSteps)
-      + vms.map { step(.start, $0.metadata.node, reason: "was stopped for the snapshot") }
+      + vms.map {
+        step(
+          .start($0.metadata.node, appliesChanges: false), reason: "was stopped for the snapshot")
+      }
   }
 
   private func snapshotPlan(_ steps: [PlannedStep], refusals: [ForgeError]) -> Plan {

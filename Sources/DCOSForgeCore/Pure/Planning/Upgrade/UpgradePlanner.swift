@@ -133,22 +133,22 @@ struct UpgradePlanner {
     let masters = upgrade.nodes.filter { $0.role == .master }
     let reason = upgrade.summary(to: spec.dcos.version)
     var steps = upgrade.nodes.map {
-      step(.fetchPackages, $0.name, reason: "download ahead of the upgrade")
+      step(.fetchPackages($0.name), reason: "download ahead of the upgrade")
     }
     steps += ipDetectSteps
     // An upgrade that has already begun skips the initial health check and the backup, because a
     // backup should not contain partly upgraded nodes.
     if !upgrade.isBegun {
       steps += [
-        step(.upgradeGate, reason: "the cluster must be healthy before an upgrade").with(
+        step(
           .upgradeGate(
-            leaving: drift.leaving, excused: Set(upgrade.interruptedAgents.map(\.address)))),
+            leaving: drift.leaving, excused: Set(upgrade.interruptedAgents.map(\.address))),
+          reason: "the cluster must be healthy before an upgrade"),
         step(.backup, reason: "save cluster state before the upgrade"),
       ]
     }
     if !masters.isEmpty {
-      var upgradeStep = step(.upgradeMasters, reason: reason)
-        .with(.upgradeMasters(from: upgrade.releases.sorted()))
+      var upgradeStep = step(.upgradeMasters(from: upgrade.releases.sorted()), reason: reason)
       upgradeStep.limit = upgradeStep.limit * spec.nodes(.master).count
       upgradeStep.losses = spec.nodes(.master).map {
         Loss(.interrupt, .services, of: $0.name, "DC/OS's services, one master at a time")
@@ -170,7 +170,7 @@ struct UpgradePlanner {
       else { return nil }
       let changes = GenerationInputs(text: record).changes(to: wanted)
       guard changes.contains(where: { $0.name.contains("detect") }) else { return nil }
-      return step(.ipDetect, nodeState.node.name, reason: "the node must keep its address")
+      return step(.ipDetect(nodeState.node.name), reason: "the node must keep its address")
     }
   }
 
@@ -179,7 +179,7 @@ struct UpgradePlanner {
     let reason = reason + (drains ? "; tasks are drained first" : "")
     return spec.batched(upgrade.nodes.filter(\.role.isAgent)).map { agent, before in
       var upgradeStep = step(
-        .upgradeAgent, agent.name,
+        .upgradeAgent(agent.name, isFirstBatch: before.isEmpty),
         reason: before.isEmpty ? "\(reason); the other agents wait for it" : reason,
         requires: before.map { StepID(.upgradeAgent, $0.name) })
       if before.isEmpty { upgradeStep.limit += spec.limits.quorum }

@@ -1,0 +1,209 @@
+package import ForgeModel
+
+/// What a step does, with its node or hypervisor and all that the planner has decided for it.
+/// ``StepKind`` describes each step.
+package enum StepAction: Hashable, Sendable {
+  case network(on: String)
+  case pool(on: String)
+  case baseImage(on: String)
+  case drain(NodeName)
+  case quorumGuard(NodeName)
+  case saveSurvivor(among: [NodeName])
+  case remove(NodeName, markingGone: [FormerAgent] = [])
+  case reimage(NodeName, savesCheckpoint: Bool, isForced: Bool)
+  case resumeAgent(NodeName)
+  /// `isStaged` says whether the layer holds DC/OS's unpacked packages.
+  case layerBuilder(NodeName, isStaged: Bool)
+  case preparedLayer(NodeName, isStaged: Bool)
+  case stop(NodeName, mode: StopMode)
+  /// `name` is the snapshot's name in libvirt, not the operator's label.
+  case createSnapshot(name: String)
+  case revertSnapshot(name: String)
+  case deleteSnapshot(name: String)
+  /// `keptAgents` are the former agents whose disks are erased, and which are marked gone.
+  case deleteDisks(on: String, keptAgents: [VMMetadata])
+  /// With `keepsImage`, the pool stays with its base images and prepared layers.
+  case destroy(on: String, keepsImage: Bool)
+  /// `returning` is the metadata for a VM that reuses the disks of an earlier one.
+  case machine(NodeName, returning: VMMetadata?)
+  /// A `machine` step that keeps the data disks, and installs on a new system disk.
+  case newSystemDisk(NodeName, metadata: VMMetadata)
+  /// A `machine` step that only has the run planned again, once the pool can be listed.
+  case replan(NodeName)
+  /// Without `appliesChanges`, the VM keeps its definition, whatever the cluster file says.
+  case start(NodeName, appliesChanges: Bool)
+  /// With `isAssumedInstalled`, the step verifies the metadata's claim that DC/OS is installed.
+  case reachable(NodeName, isAssumedInstalled: Bool = false)
+  case authorizedKeys(NodeName)
+  case resolvers(NodeName)
+  case disks(NodeName)
+  case autostart(on: String)
+  /// `copiesOn` names the hypervisors that have leftover copies of the VM's disks.
+  case recordMigration(NodeName, copiesOn: [String])
+  case stepClock(NodeName)
+  case reactivate(NodeName)
+  case preScripts(NodeName)
+  case time(NodeName)
+  case prerequisites(NodeName)
+  case ipDetect(NodeName)
+  case reachPeers(NodeName)
+  /// `leaving` agents are not in the cluster file, and an earlier upgrade left `excused` ones
+  /// unfinished.
+  case upgradeGate(leaving: Set<IPv4Address>, excused: Set<IPv4Address>)
+  case backup
+  case uploadInstaller(NodeName)
+  /// Each version in `upgradesFrom` gets an upgrade script. What a recovered installer generates
+  /// must match the configuration of `referenceNodes`.
+  case generate(NodeName, referenceNodes: [NodeName], upgradesFrom: [DCOSVersion])
+  case serve(NodeName)
+  case verifyServed
+  case fetch(NodeName)
+  case preflight(NodeName)
+  case stagePackages(NodeName)
+  case fetchPackages(NodeName)
+  case fenceMaster(NodeName)
+  case installMaster(NodeName)
+  case upgradeMasters(from: [DCOSVersion])
+  /// With `replacesOverlay`, the overlay network's replicated log is unpacked too.
+  case stageBackup(NodeName, replacesOverlay: Bool = false)
+  case replaceData(NodeName)
+  case resumeServices(NodeName)
+  case repairEpoch(NodeName)
+  case resyncZooKeeper(NodeName, awaitsQuorum: Bool)
+  /// The first of `masters` has the log.
+  case copyReplicatedLog(masters: [NodeName])
+  case quorum
+  case restoreEtcdKeys
+  case restoreUsers
+  case restoreMesos
+  case restartClients(NodeName)
+  case finishRebuild(NodeName)
+  case resetAgent(NodeName)
+  case upgradeAgent(NodeName, isFirstBatch: Bool)
+  case markGone(NodeName, agents: [FormerAgent])
+  case installAgent(NodeName)
+  /// `volumes` are the IDs of the persistent volumes that this run has seen on the agent.
+  case recoverAgent(NodeName, volumes: Set<String>)
+  case join(NodeName)
+  case postScripts(NodeName)
+  case attributes(NodeName)
+  case rejoin(NodeName)
+  case restart(NodeName, mode: StopMode, appliesChanges: Bool)
+  case retire(NodeName)
+  case health(excluded: Set<NodeName>)
+  /// A slow trial is followed by a health check, which skips `excluded`.
+  case trial(agents: [NodeName], excluded: Set<NodeName>)
+  /// The step first checks again that the quorum can do without each master in `guarding`.
+  case eraseDisks(guarding: [NodeName])
+  /// A step that `StepRunner` never gets, because it is `adopt`'s own or was read from a journal.
+  case unplanned(StepID)
+
+  package var id: StepID {
+    switch self {
+    case .network(let host): StepID(.network, on: host)
+    case .pool(let host): StepID(.pool, on: host)
+    case .baseImage(let host): StepID(.baseImage, on: host)
+    case .drain(let node): StepID(.drain, node)
+    case .quorumGuard(let node): StepID(.quorumGuard, node)
+    case .saveSurvivor: StepID(.saveSurvivor)
+    case .remove(let node, _): StepID(.remove, node)
+    case .reimage(let node, _, _): StepID(.reimage, node)
+    case .resumeAgent(let node): StepID(.resumeAgent, node)
+    case .layerBuilder(let node, _): StepID(.layerBuilder, node)
+    case .preparedLayer(let node, _): StepID(.preparedLayer, node)
+    case .stop(let node, _): StepID(.stop, node)
+    case .createSnapshot: StepID(.createSnapshot)
+    case .revertSnapshot: StepID(.revertSnapshot)
+    case .deleteSnapshot: StepID(.deleteSnapshot)
+    case .deleteDisks(let host, _): StepID(.deleteDisks, on: host)
+    case .destroy(let host, _): StepID(.destroy, on: host)
+    case .machine(let node, _): StepID(.machine, node)
+    case .newSystemDisk(let node, _): StepID(.machine, node)
+    case .replan(let node): StepID(.machine, node)
+    case .start(let node, _): StepID(.start, node)
+    case .reachable(let node, _): StepID(.reachable, node)
+    case .authorizedKeys(let node): StepID(.authorizedKeys, node)
+    case .resolvers(let node): StepID(.resolvers, node)
+    case .disks(let node): StepID(.disks, node)
+    case .autostart(let host): StepID(.autostart, on: host)
+    case .recordMigration(let node, _): StepID(.recordMigration, node)
+    case .stepClock(let node): StepID(.stepClock, node)
+    case .reactivate(let node): StepID(.reactivate, node)
+    case .preScripts(let node): StepID(.preScripts, node)
+    case .time(let node): StepID(.time, node)
+    case .prerequisites(let node): StepID(.prerequisites, node)
+    case .ipDetect(let node): StepID(.ipDetect, node)
+    case .reachPeers(let node): StepID(.reachPeers, node)
+    case .upgradeGate: StepID(.upgradeGate)
+    case .backup: StepID(.backup)
+    case .uploadInstaller(let node): StepID(.uploadInstaller, node)
+    case .generate(let node, _, _): StepID(.generate, node)
+    case .serve(let node): StepID(.serve, node)
+    case .verifyServed: StepID(.verifyServed)
+    case .fetch(let node): StepID(.fetch, node)
+    case .preflight(let node): StepID(.preflight, node)
+    case .stagePackages(let node): StepID(.stagePackages, node)
+    case .fetchPackages(let node): StepID(.fetchPackages, node)
+    case .fenceMaster(let node): StepID(.fenceMaster, node)
+    case .installMaster(let node): StepID(.installMaster, node)
+    case .upgradeMasters: StepID(.upgradeMasters)
+    case .stageBackup(let node, _): StepID(.stageBackup, node)
+    case .replaceData(let node): StepID(.replaceData, node)
+    case .resumeServices(let node): StepID(.resumeServices, node)
+    case .repairEpoch(let node): StepID(.repairEpoch, node)
+    case .resyncZooKeeper(let node, _): StepID(.resyncZooKeeper, node)
+    case .copyReplicatedLog: StepID(.copyReplicatedLog)
+    case .quorum: StepID(.quorum)
+    case .restoreEtcdKeys: StepID(.restoreEtcdKeys)
+    case .restoreUsers: StepID(.restoreUsers)
+    case .restoreMesos: StepID(.restoreMesos)
+    case .restartClients(let node): StepID(.restartClients, node)
+    case .finishRebuild(let node): StepID(.finishRebuild, node)
+    case .resetAgent(let node): StepID(.resetAgent, node)
+    case .upgradeAgent(let node, _): StepID(.upgradeAgent, node)
+    case .markGone(let node, _): StepID(.markGone, node)
+    case .installAgent(let node): StepID(.installAgent, node)
+    case .recoverAgent(let node, _): StepID(.recoverAgent, node)
+    case .join(let node): StepID(.join, node)
+    case .postScripts(let node): StepID(.postScripts, node)
+    case .attributes(let node): StepID(.attributes, node)
+    case .rejoin(let node): StepID(.rejoin, node)
+    case .restart(let node, _, _): StepID(.restart, node)
+    case .retire(let node): StepID(.retire, node)
+    case .health: StepID(.health)
+    case .trial: StepID(.trial)
+    case .eraseDisks: StepID(.eraseDisks)
+    case .unplanned(let id): id
+    }
+  }
+}
+
+/// An agent whose disks the run erases.
+package struct FormerAgent: Hashable, Sendable {
+  package var metadata: VMMetadata
+  /// The hypervisor that has the agent's disks.
+  package let hypervisor: String
+  /// Whether any agent that Mesos lists at this agent's address can be taken to be this one.
+  package let ownsAddress: Bool
+}
+
+extension FormerAgent {
+  /// Creates the agent of `vm`. A valid `id`, as the agent reported it, overrides the metadata's.
+  init(_ vm: VM, id: String?) {
+    self.init(metadata: vm.metadata, hypervisor: vm.record.hypervisor, ownsAddress: true)
+    if let id, VMMetadata.isAgentID(id) { metadata.agentID = id }
+  }
+}
+
+package enum SnapshotAction: Sendable { case create, revert, delete }
+
+package enum StopMode: Sendable {
+  /// A shutdown of the guest, which fails if the guest does not comply.
+  case graceful
+  /// A shutdown, then a power-off if needed. The quorum is not checked before a master stops.
+  case forced
+  /// A shutdown, then a power-off if needed. A master stops only if the others keep their quorum.
+  case guarded
+  /// A power-off without a shutdown.
+  case immediate
+}
