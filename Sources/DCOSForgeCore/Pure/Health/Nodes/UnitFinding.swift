@@ -29,20 +29,23 @@ package struct UnitFinding: Sendable {
     condition = isLooping || seen == .failing ? failure : seen
     let isEarly = health.startup(of: check.component, on: node.node) == .dependency
     let isSilent = check.unit.map { node.units[$0].waitsSilently } == true
-    // While the node starts, a unit may have failed just before what it needs was ready, and a
-    // single failure may be a race that the next start wins.
-    let isExcused =
-      condition == .failing && isEarly
-      && journal.map { $0.isFirstFailure || $0.wasWaiting(silently: isSilent) } != false
-    // What a stopped unit last said may be why it was stopped, and only a start can tell.
-    guard condition != .stopped, !isExcused else { return }
-    signs = (journal?.entries ?? []).filter { line in
+    let found = (journal?.entries ?? []).filter { line in
       guard let fault = Self.fault(of: check, in: line) else { return false }
       return fault.id != "zookeeper-data" || !node.runsZooKeeper
     }
+    let last = found.last.flatMap { Self.fault(of: check, in: $0) }
+    let isTransient = last?.code.map(Startup.faults.contains) == true
+    // While the node starts, a unit may have failed just before what it needs was ready, and a
+    // single failure may be a race that the next start wins, unless it shows a lasting fault.
+    let mayBeRace = journal?.isFirstFailure != false && (last == nil || isTransient)
+    let isExcused =
+      condition == .failing && isEarly
+      && (mayBeRace || journal?.wasWaiting(silently: isSilent) == true)
+    // What a stopped unit last said may be why it was stopped, and only a start can tell.
+    guard condition != .stopped, !isExcused else { return }
+    signs = found
     isReturning = condition == .failing && journal?.hasRunLong == true && signs.isEmpty
-    let code = signs.last.flatMap { Self.fault(of: check, in: $0)?.code }
-    hasOwnError = condition == .failing && !(isEarly && code.map(Startup.faults.contains) == true)
+    hasOwnError = condition == .failing && !(isEarly && isTransient)
   }
 
   private static func fault(of check: ComponentHealth, in line: LogEntry) -> KnownFault? {
