@@ -88,7 +88,7 @@ def _untruths(result: Result, before: Machines, now: Machines, named: set[str]) 
     if verb == "wipe":
         yield from (f"{disk.name} still exists" for disk in sorted(now.disks) if disk in old_disks)
     if verb == "undo":
-        yield from (f"{event.step} {event.node} has failed" for event in result.failures)
+        yield from (f"{e.step} {e.node} has failed" for e in result.failures if not e.replans)
     if verb == "disks delete":
         for disk in sorted(now.kept):
             if command.has("--all", disk.node, disk.name):

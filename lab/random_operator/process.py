@@ -38,6 +38,7 @@ class Event(NamedTuple):
     outcome: str
     attempt: int
     category: str  # of its error
+    replans: bool  # whether its error only has the run planned again
 
 
 @dataclass
@@ -166,6 +167,7 @@ def _read_events(journal: Path, offset: int) -> list[Event]:
             outcome=record.get("outcome", ""),
             attempt=record.get("attempt", 1),
             category=record.get("error", {}).get("category", ""),
+            replans=record.get("error", {}).get("disposition") == "replan",
         )
         events.append(event)
     return events
