@@ -161,7 +161,7 @@ test-package: ## package the debug build and test it in a clean Debian; after `m
 present = @for tests in $(1); do ls -d Tests/*Tests/$$tests >/dev/null || exit; done
 
 # $(call sanitized,NAME,TESTS,COMMAND): runs swift with a sanitizer, in a separate build directory.
-sanitized = DCOSFORGE_DEBUGGER=1 DCOSFORGE_INTEGRATION=1 DCOSFORGE_TEST_NO_SKIP=1 \
+sanitized = DCOSFORGE_INTEGRATION=1 DCOSFORGE_TEST_NO_SKIP=1 \
 	DCOSFORGE_PART_OF_TESTS="$(2)" swift $(3) --scratch-path .build/$(1) --sanitize $(1)
 
 # libvirt, and with it libtirpc, is loaded at run time. The sanitizers wrap libtirpc's functions,

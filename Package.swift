@@ -1,19 +1,15 @@
 // swift-tools-version: 6.3
-import Glibc
 import PackageDescription
 
-// In CI warnings are errors; those of a newer compiler must not stop a user's build.
-let refusesWarnings = Context.environment["DCOSFORGE_CI"] != nil
+// MARK: settings
+// Times are CPU seconds of a debug build.
 
-// The tests that need root or other programs; `make test` sets it, and `swift test` leaves them out.
-let buildsIntegrationTests = Context.environment["DCOSFORGE_INTEGRATION"] != nil
+let environment = Context.environment
 
-// The directories and files of tests to build, with only the modules that they need. `make test
-// ONLY=`, `make lint` and the sanitizers set it.
-let partOfTests = Context.environment["DCOSFORGE_PART_OF_TESTS"]?.split(separator: " ")
+// Warnings are errors only in CI, because those of a newer compiler must not stop a user's build.
+let refusesWarnings = environment["DCOSFORGE_CI"] != nil
 
-// What the newest language mode will demand, switched on early.
-let strict: [SwiftSetting] =
+let settings: [SwiftSetting] =
   (refusesWarnings ? [.treatAllWarnings(as: .error)] : []) + [
     .swiftLanguageMode(.v6),
     .strictMemorySafety(),
@@ -25,20 +21,24 @@ let strict: [SwiftSetting] =
     .enableUpcomingFeature("ImmutableWeakCaptures"),
   ]
 
-// Debug information slows the compiler down, most of all on macros; DCOSFORGE_DEBUGGER=1 keeps it.
-// LLVM's verifier only looks for faults of the compiler, and takes a twentieth of its time.
-let quick: [SwiftSetting] = [
-  .unsafeFlags(
-    ["-index-ignore-system-modules", "-Xfrontend", "-disable-llvm-verify"]
-      + (Context.environment["DCOSFORGE_DEBUGGER"] == nil
-        ? ["-Xfrontend", "-gnone"] : []),
-    .when(configuration: .debug))
-]
-let quickLinker: [LinkerSetting] = [.unsafeFlags(["-use-ld=lld"], .when(configuration: .debug))]
+// With Support and Model optimized, `rehearse --seeds 1..20` takes 17.0 s instead of 18.4 s.
+// DCOSFORGE_OPTIMIZE=1 optimizes all modules, for long simulation runs.
+func optimization(of module: String) -> [SwiftSetting] {
+  let flags = ["-O", "-whole-module-optimization", "-num-threads", "2"]
+  return environment["DCOSFORGE_OPTIMIZE"] != nil || ["Support", "Model"].contains(module)
+    ? [.unsafeFlags(flags, .when(configuration: .debug))] : []
+}
 
-// A C library of the system (whose apt package the package manager names when it is missing) and
-// our shims over it, so that a changed shim header rebuilds what includes it. Without `pkgConfig`
-// it is not linked: its shim loads it when it is needed.
+// MARK: sources
+
+let argumentParser: Target.Dependency = .product(
+  name: "ArgumentParser", package: "swift-argument-parser")
+let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
+let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
+
+/// Returns a C library of the system, and our shim over it.
+///
+/// Without `pkgConfig` the library is not linked, and its shim loads it when it is needed.
 func shim(
   _ name: String, in directory: String = "Sources", pkgConfig: String?, apt: String, yum: String
 ) -> [Target] {
@@ -52,195 +52,6 @@ func shim(
   ]
 }
 
-let argumentParser: Target.Dependency = .product(
-  name: "ArgumentParser", package: "swift-argument-parser")
-let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
-let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
-
-// Every test spends time in these modules, and they rarely change, so debug builds optimize them.
-// DCOSFORGE_OPTIMIZE=1 adds all others, for long simulation runs.
-let optimizesAll = Context.environment["DCOSFORGE_OPTIMIZE"] != nil
-let optimized: Set = ["Support", "Model"]
-
-/// Names are those of the modules without `Forge`, such as `Model Operations TestHosts`.
-func targets(_ names: String) -> [Target.Dependency] {
-  let irregular = ["Operations": "DCOSForgeCore", "CLI": "DCOSForge"]
-  return names.split(whereSeparator: \.isWhitespace).map {
-    .target(name: irregular[String($0)] ?? "Forge" + $0)
-  }
-}
-
-/// `directory` is relative to `Sources/DCOSForgeCore`, and `uses` lists modules for `targets`.
-func module(
-  _ directory: String, as target: String? = nil, uses: String = "",
-  _ others: [Target.Dependency] = [],
-  exclude: [String] = [], resources: [Resource] = [], plugins: [Target.PluginUsage] = []
-) -> Target {
-  let name = String(directory.split(separator: "/")[1])
-  let optimization = SwiftSetting.unsafeFlags(
-    ["-O", "-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
-  return .target(
-    name: target ?? "Forge" + name, dependencies: targets(uses) + others,
-    path: "Sources/DCOSForgeCore/" + directory, exclude: exclude, resources: resources,
-    swiftSettings: strict + quick
-      + (optimizesAll || optimized.contains(name) ? [optimization] : []), plugins: plugins)
-}
-
-// From the bottom up; docs/architecture.md describes them.
-let modules: [Target] = [
-  module("Pure/Support", ["CCrypto"], exclude: ["CCrypto"]),
-  module("Pure/Model", uses: "Support"),
-  module("Pure/Redaction", uses: "Model"),
-  module("Pure/DCOS", uses: "Support Model"),
-  module("Pure/Configuration", uses: "Support Model Redaction DCOS", ["CYAML", systemPackage]),
-  // The files that `init` writes and the scripts that nodes run are compiled into the executable.
-  module(
-    "Pure/Genconf", uses: "Support Model Redaction DCOS Configuration",
-    resources: [.embedInCode("Shipped")]),
-  module(
-    "Pure/NodeProtocol", uses: "Support Model DCOS", exclude: ["Scripts"], plugins: ["EmbedScripts"]
-  ),
-  module("Pure/Health", uses: "Support Model DCOS NodeProtocol"),
-  module("Pure/LibvirtXML", uses: "Model"),
-  module("Pure/Planning", uses: "Support Model DCOS Genconf NodeProtocol Health"),
-  module("Adapters/Ports", uses: "Support Model NodeProtocol"),
-  module("Adapters/Keys", uses: "Support Model", ["CKeys", systemPackage], exclude: ["CKeys"]),
-  module("Adapters/Events", uses: "Support Model Redaction Health Planning Keys", [systemPackage]),
-  module(
-    "Adapters/Libvirt", uses: "Support Model LibvirtXML Ports Keys",
-    ["CLibvirt", subprocess, systemPackage]),
-  module(
-    "Adapters/SSH", uses: "Support Model NodeProtocol Ports Keys",
-    ["CSSH2", subprocess, systemPackage]),
-  module(
-    "Simulation/World", as: "ForgeSimulation",
-    uses: "Support Model DCOS NodeProtocol LibvirtXML Planning Ports Keys Events"),
-  module("Operations/Engine", uses: "Support Model Redaction Health Planning Ports Events"),
-  module(
-    "Adapters/State",
-    uses: """
-      Support Model DCOS Configuration Genconf NodeProtocol Planning Ports Keys Events Engine
-      """,
-    [subprocess, systemPackage]),
-  module(
-    "Operations/ClusterAccess",
-    uses: "Support Model DCOS NodeProtocol Health LibvirtXML Planning Ports Engine State"),
-  module(
-    "Operations/Steps",
-    uses: """
-      Support Model Redaction DCOS NodeProtocol Health LibvirtXML Planning Ports Keys Events Engine
-      State ClusterAccess
-      """),
-  module(
-    "Operations/Workflows", as: "DCOSForgeCore",
-    uses: """
-      Support Model Redaction DCOS Configuration Genconf NodeProtocol Health Planning
-      Ports Keys Events SSH Engine State ClusterAccess Steps
-      """, [subprocess, systemPackage]),
-  module(
-    "Simulation/Rehearsal",
-    uses: """
-      Support Model Redaction DCOS NodeProtocol Planning Ports Events Simulation Engine State
-      ClusterAccess Operations
-      """),
-  module(
-    "Operations/Reporting",
-    uses: """
-      Support Model Redaction DCOS Configuration Genconf NodeProtocol Health Planning Events
-      Simulation Engine State Operations Rehearsal
-      """, [systemPackage]),
-]
-let moduleNames: [Target.Dependency] = modules.map { .target(name: $0.name) }
-
-// `make build CONFIG=release` says it. Other builds would link again after each commit.
-let commit = Context.environment["DCOSFORGE_COMMIT"].flatMap { $0.isEmpty ? nil : $0 }
-
-let executable: [Target] = [
-  .target(
-    name: "CTerminal", path: "Sources/DCOSForge/CTerminal",
-    cSettings: commit.map { [.define("DCOSFORGE_COMMIT", to: "\"\($0)\"")] } ?? []),
-  .executableTarget(
-    name: "DCOSForge",
-    dependencies: moduleNames + ["CTerminal", argumentParser, systemPackage],
-    exclude: ["CTerminal"], swiftSettings: strict + quick, linkerSettings: quickLinker),
-]
-
-/// Helpers that several test targets share.
-func support(_ directory: String, uses: String = "", _ others: [Target.Dependency] = []) -> Target {
-  .testTarget(
-    name: "ForgeTest" + directory, dependencies: targets(uses) + others,
-    path: "Tests/DCOSForgeCoreTests/Support/" + directory, swiftSettings: strict + quick)
-}
-
-/// The target of a directory of tests, if it is to be built; it may import what `uses` depends on.
-func tests(
-  _ directory: String, isIntegration: Bool = false, uses: String, exclude: [String] = []
-) -> Target? {
-  let path = "Tests/\(isIntegration ? "IntegrationTests" : "DCOSForgeCoreTests")/"
-  let parts = partOfTests?.filter {
-    $0.split(separator: "/")[0] == directory
-      && access("\(Context.packageDirectory)/\(path)\($0)", F_OK) == 0
-  }
-  guard parts.map({ !$0.isEmpty }) ?? (directory != "Tidy") else { return nil }
-  let files = parts?.map { String($0.dropFirst(directory.count + 1)) }.filter { !$0.isEmpty } ?? []
-  let name = "Forge\(directory)\(isIntegration ? "Integration" : "")Tests"
-  return .testTarget(
-    name: directory == "Operations" ? "DCOSForgeCoreTests" : name, dependencies: targets(uses),
-    path: path + directory,
-    exclude: exclude, sources: files.isEmpty ? nil : files, swiftSettings: strict + quick,
-    linkerSettings: quickLinker)
-}
-
-let testSupport = [
-  support("Basics"),
-  support("Samples", uses: "Genconf Health"),
-  support("Hosts", uses: "State TestBasics TestSamples", [subprocess, systemPackage]),
-  support("Plans", uses: "Planning TestSamples"),
-  support("Hypervisors", uses: "Libvirt Simulation TestSamples"),
-  support("Simulated", uses: "Reporting TestBasics TestPlans"),
-  .testTarget(
-    name: "ForgeTestSandboxes", dependencies: targets("SSH TestHosts"),
-    path: "Tests/IntegrationTests/Support", swiftSettings: strict + quick),
-]
-
-// A target for each: the compiler's time for `#expect` grows with the square of a module's size.
-// Only `make lint` builds Tidy.
-let unitTests = [
-  tests("ClusterAccess", uses: "TestSimulated"),
-  tests("CommandLine", uses: "CLI TestHosts TestPlans"),
-  tests("Configuration", uses: "TestBasics TestSamples"),
-  tests("Contract", uses: "TestHosts TestHypervisors TestSimulated"),
-  tests("DCOS", uses: "Genconf NodeProtocol TestBasics"),
-  tests("Engine", uses: "TestSimulated"),
-  tests("Genconf", uses: "TestBasics TestSamples", exclude: ["Verdicts", "Reports"]),
-  tests("Health", uses: "TestHosts TestSimulated", exclude: ["messages.tsv"]),
-  tests("Libvirt", uses: "TestHosts TestHypervisors TestSimulated"),
-  tests("LibvirtXML", uses: "LibvirtXML TestBasics TestPlans"),
-  tests("Model", uses: "Keys"),
-  tests("NodeProtocol", uses: "TestHosts TestSimulated", exclude: ["Recorded"]),
-  tests("Operations", uses: "CLI TestHosts TestSimulated"),
-  tests("Planning", uses: "Reporting TestBasics TestPlans"),
-  tests("Rehearsal", uses: "TestSimulated"),
-  tests("Released", uses: "CLI TestHosts TestSimulated", exclude: ["Recorded"]),
-  tests("Reporting", uses: "TestHosts TestSimulated"),
-  tests("SSH", uses: "SSH TestHosts"),
-  tests("Simulation", uses: "TestSimulated"),
-  tests("State", uses: "TestHosts"),
-  tests("Steps", uses: "TestSimulated"),
-  tests("Tidy", uses: "TestBasics"),
-]
-
-let integrationTests = [
-  tests("CommandLine", isIntegration: true, uses: "CLI TestSandboxes TestPlans"),
-  tests("Large", isIntegration: true, uses: "TestSandboxes TestSimulated"),
-  tests("NodeScripts", isIntegration: true, uses: "TestSandboxes TestSimulated"),
-  tests("Programs", isIntegration: true, uses: "CLI TestSandboxes TestHypervisors TestSimulated"),
-  tests("Released", isIntegration: true, uses: "CLI TestSandboxes TestSimulated"),
-  tests("SSH", isIntegration: true, uses: "Libvirt TestSandboxes TestSimulated"),
-]
-
-let testTargets = (unitTests + (buildsIntegrationTests ? integrationTests : [])).compactMap(\.self)
-
 let shims =
   shim("CLibvirt", pkgConfig: nil, apt: "libvirt-dev", yum: "libvirt-devel")
   + shim("CSSH2", pkgConfig: "libssh2", apt: "libssh2-1-dev", yum: "libssh2-devel")
@@ -250,7 +61,232 @@ let shims =
     yum: "openssl-devel")
   + [.target(name: "CKeys", path: "Sources/DCOSForgeCore/Adapters/Keys/CKeys")]
 
+/// Returns the module `ForgeX` for the directory `Sources/DCOSForgeCore/GROUP/X`.
+func module(
+  _ directory: String, uses: [Target.Dependency], exclude: [String] = [],
+  resources: [Resource] = [], plugins: [Target.PluginUsage] = []
+) -> Target {
+  let name = String(directory.split(separator: "/")[1])
+  return .target(
+    name: "Forge" + name, dependencies: uses, path: "Sources/DCOSForgeCore/" + directory,
+    exclude: exclude, resources: resources, swiftSettings: settings + optimization(of: name),
+    plugins: plugins)
+}
+
+// From the bottom up; docs/architecture.md describes them.
+let modules: [Target] = [
+  module("Pure/Support", uses: ["CCrypto"], exclude: ["CCrypto"]),
+  module("Pure/Model", uses: ["ForgeSupport"]),
+  module("Pure/Redaction", uses: ["ForgeModel"]),
+  module("Pure/DCOS", uses: ["ForgeSupport", "ForgeModel"]),
+  module(
+    "Pure/Configuration",
+    uses: ["ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "CYAML", systemPackage]),
+  // The files that `init` writes and the scripts that nodes run are compiled into the executable.
+  module(
+    "Pure/Genconf",
+    uses: ["ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeConfiguration"],
+    resources: [.embedInCode("Shipped")]),
+  module(
+    "Pure/NodeProtocol", uses: ["ForgeSupport", "ForgeModel", "ForgeDCOS"], exclude: ["Scripts"],
+    plugins: ["EmbedScripts"]
+  ),
+  module("Pure/Health", uses: ["ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol"]),
+  module("Pure/LibvirtXML", uses: ["ForgeModel"]),
+  module(
+    "Pure/Planning",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeGenconf", "ForgeNodeProtocol", "ForgeHealth",
+    ]),
+  module("Adapters/Ports", uses: ["ForgeSupport", "ForgeModel", "ForgeNodeProtocol"]),
+  module(
+    "Adapters/Keys", uses: ["ForgeSupport", "ForgeModel", "CKeys", systemPackage],
+    exclude: ["CKeys"]),
+  module(
+    "Adapters/Events",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeHealth", "ForgePlanning", "ForgeKeys",
+      systemPackage,
+    ]),
+  module(
+    "Adapters/Libvirt",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeLibvirtXML", "ForgePorts", "ForgeKeys", "CLibvirt",
+      subprocess, systemPackage,
+    ]),
+  module(
+    "Adapters/SSH",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeNodeProtocol", "ForgePorts", "ForgeKeys", "CSSH2",
+      subprocess, systemPackage,
+    ]),
+  module(
+    "Simulation/World",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol", "ForgeLibvirtXML",
+      "ForgePlanning", "ForgePorts", "ForgeKeys", "ForgeEvents",
+    ]),
+  module(
+    "Operations/Engine",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeHealth", "ForgePlanning", "ForgePorts",
+      "ForgeEvents",
+    ]),
+  module(
+    "Adapters/State",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeConfiguration", "ForgeGenconf",
+      "ForgeNodeProtocol", "ForgePlanning", "ForgePorts", "ForgeKeys", "ForgeEvents", "ForgeEngine",
+      subprocess, systemPackage,
+    ]),
+  module(
+    "Operations/ClusterAccess",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol", "ForgeHealth",
+      "ForgeLibvirtXML", "ForgePlanning", "ForgePorts", "ForgeEngine", "ForgeState",
+    ]),
+  module(
+    "Operations/Steps",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeNodeProtocol",
+      "ForgeHealth", "ForgeLibvirtXML", "ForgePlanning", "ForgePorts", "ForgeKeys", "ForgeEvents",
+      "ForgeEngine", "ForgeState", "ForgeClusterAccess",
+    ]),
+  module(
+    "Operations/Workflows",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeConfiguration",
+      "ForgeGenconf", "ForgeNodeProtocol", "ForgeHealth", "ForgePlanning", "ForgePorts",
+      "ForgeKeys", "ForgeEvents", "ForgeSSH", "ForgeEngine", "ForgeState", "ForgeClusterAccess",
+      "ForgeSteps", subprocess, systemPackage,
+    ]),
+  module(
+    "Simulation/Rehearsal",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeNodeProtocol",
+      "ForgePlanning", "ForgePorts", "ForgeEvents", "ForgeWorld", "ForgeEngine", "ForgeState",
+      "ForgeClusterAccess", "ForgeWorkflows",
+    ]),
+  module(
+    "Operations/Reporting",
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeConfiguration",
+      "ForgeGenconf", "ForgeNodeProtocol", "ForgeHealth", "ForgePlanning", "ForgeEvents",
+      "ForgeWorld", "ForgeEngine", "ForgeState", "ForgeWorkflows", "ForgeRehearsal", systemPackage,
+    ]),
+]
+
+// Only `make build CONFIG=release` sets it, so that other builds do not link again after each
+// commit.
+let commit = environment["DCOSFORGE_COMMIT"].flatMap { $0.isEmpty ? nil : $0 }
+
+let executable: [Target] = [
+  .target(
+    name: "CTerminal", path: "Sources/DCOSForge/CTerminal",
+    cSettings: commit.map { [.define("DCOSFORGE_COMMIT", to: "\"\($0)\"")] } ?? []),
+  .executableTarget(
+    name: "DCOSForge",
+    dependencies: modules.map { .target(name: $0.name) } + [
+      "CTerminal", argumentParser, systemPackage,
+    ],
+    exclude: ["CTerminal"], swiftSettings: settings),
+]
+
+// MARK: tests
+
+// The directories or files of tests to build, such as `Planning SSH`, or nil for all. `make lint`
+// thus builds one target of tests and no module.
+let partOfTests = environment["DCOSFORGE_PART_OF_TESTS"]?.split(separator: " ")
+
+/// Returns the target of a directory of tests, or nil if it is not to be built.
+func tests(
+  _ name: String, at root: String, _ directory: String, _ uses: [Target.Dependency],
+  exclude: [String] = []
+) -> Target? {
+  let parts = partOfTests?.filter { $0.split(separator: "/")[0] == directory }
+  guard parts.map({ !$0.isEmpty }) ?? (directory != "Tidy") else { return nil }
+  let files = parts?.map { String($0.dropFirst(directory.count + 1)) }.filter { !$0.isEmpty } ?? []
+  return .testTarget(
+    name: name, dependencies: uses, path: root + directory, exclude: exclude,
+    sources: files.isEmpty ? nil : files, swiftSettings: settings)
+}
+
+func unitTests(_ directory: String, uses: [Target.Dependency], exclude: [String] = []) -> Target? {
+  tests(
+    "Forge\(directory)Tests", at: "Tests/DCOSForgeCoreTests/", directory, uses, exclude: exclude)
+}
+
+/// Returns tests that need root or other programs, which `make test` builds and `swift test` does
+/// not.
+func integrationTests(_ directory: String, uses: [Target.Dependency]) -> Target? {
+  guard environment["DCOSFORGE_INTEGRATION"] != nil else { return nil }
+  return tests("Forge\(directory)IntegrationTests", at: "Tests/IntegrationTests/", directory, uses)
+}
+
+/// Returns helpers that several targets of tests share.
+func support(_ directory: String, uses: [Target.Dependency]) -> Target {
+  .testTarget(
+    name: "ForgeTest" + directory, dependencies: uses,
+    path: "Tests/DCOSForgeCoreTests/Support/" + directory, swiftSettings: settings)
+}
+
+let testSupport = [
+  support("Basics", uses: []),
+  support("Samples", uses: ["ForgeGenconf", "ForgeHealth"]),
+  support(
+    "Hosts", uses: ["ForgeState", "ForgeTestBasics", "ForgeTestSamples", subprocess, systemPackage]),
+  support("Plans", uses: ["ForgePlanning", "ForgeTestSamples"]),
+  support("Hypervisors", uses: ["ForgeLibvirt", "ForgeWorld", "ForgeTestSamples"]),
+  support("Simulated", uses: ["ForgeReporting", "ForgeTestBasics", "ForgeTestPlans"]),
+  .testTarget(
+    name: "ForgeTestSandboxes", dependencies: ["ForgeSSH", "ForgeTestHosts"],
+    path: "Tests/IntegrationTests/Support", swiftSettings: settings),
+]
+
+// Only `make lint` builds Tidy.
+let unitTargets = [
+  unitTests("ClusterAccess", uses: ["ForgeTestSimulated"]),
+  unitTests("CommandLine", uses: ["DCOSForge", "ForgeTestHosts", "ForgeTestPlans"]),
+  unitTests("Configuration", uses: ["ForgeTestBasics", "ForgeTestSamples"]),
+  unitTests("Contract", uses: ["ForgeTestHosts", "ForgeTestHypervisors", "ForgeTestSimulated"]),
+  unitTests(
+    "DCOS", uses: ["ForgeGenconf", "ForgeNodeProtocol", "ForgeTestBasics", "ForgeTestSamples"]),
+  unitTests("Engine", uses: ["ForgeTestSimulated"]),
+  unitTests(
+    "Genconf", uses: ["ForgeTestBasics", "ForgeTestSamples"], exclude: ["Verdicts", "Reports"]),
+  unitTests("Health", uses: ["ForgeTestHosts", "ForgeTestSimulated"], exclude: ["messages.tsv"]),
+  unitTests("Libvirt", uses: ["ForgeTestHosts", "ForgeTestHypervisors", "ForgeTestSimulated"]),
+  unitTests("LibvirtXML", uses: ["ForgeLibvirtXML", "ForgeTestBasics", "ForgeTestPlans"]),
+  unitTests("Model", uses: ["ForgeKeys", "ForgeTestSamples"]),
+  unitTests("NodeProtocol", uses: ["ForgeTestHosts", "ForgeTestSimulated"], exclude: ["Recorded"]),
+  unitTests("Operations", uses: ["DCOSForge", "ForgeTestHosts", "ForgeTestSimulated"]),
+  unitTests("Planning", uses: ["ForgeReporting", "ForgeTestBasics", "ForgeTestPlans"]),
+  unitTests("Rehearsal", uses: ["ForgeTestSimulated"]),
+  unitTests(
+    "Released", uses: ["DCOSForge", "ForgeTestHosts", "ForgeTestSimulated"], exclude: ["Recorded"]),
+  unitTests("Reporting", uses: ["ForgeTestHosts", "ForgeTestSimulated"]),
+  unitTests("SSH", uses: ["ForgeSSH", "ForgeTestHosts"]),
+  unitTests("Simulation", uses: ["ForgeTestSimulated"]),
+  unitTests("State", uses: ["ForgeTestHosts"]),
+  unitTests("Steps", uses: ["ForgeTestSimulated"]),
+  unitTests("Tidy", uses: ["ForgeTestBasics"]),
+]
+
+let integrationTargets = [
+  integrationTests("CommandLine", uses: ["DCOSForge", "ForgeTestSandboxes", "ForgeTestPlans"]),
+  integrationTests("Large", uses: ["ForgeTestSandboxes", "ForgeTestSimulated"]),
+  integrationTests("NodeScripts", uses: ["ForgeTestSandboxes", "ForgeTestSimulated"]),
+  integrationTests(
+    "Programs",
+    uses: ["DCOSForge", "ForgeTestSandboxes", "ForgeTestHypervisors", "ForgeTestSimulated"]),
+  integrationTests("Released", uses: ["DCOSForge", "ForgeTestSandboxes", "ForgeTestSimulated"]),
+  integrationTests("SSH", uses: ["ForgeLibvirt", "ForgeTestSandboxes", "ForgeTestSimulated"]),
+]
+
+// MARK: the package
+
 let libraries = shims + modules + executable + testSupport
+let testTargets = (unitTargets + integrationTargets).compactMap(\.self)
 
 // SwiftPM recompiles a target only when a direct dependency has changed, although it may hold the
 // memory layout of a type from an indirect one. So the indirect ones become direct.

@@ -1,10 +1,10 @@
-import DCOSForgeCore
 import ForgeConfiguration
 import ForgeGenconf
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 import ForgeState
+import ForgeWorkflows
 import FoundationEssentials
 import Glibc
 import SystemPackage
@@ -79,7 +79,6 @@ struct ImportedFiles {
     ) { read($0).cluster }
   }
 
-  /// Returns the DC/OS configuration that the last import found, or nil if there is no record.
   static func base(of spec: ClusterSpec) throws(ForgeError) -> String? {
     let path = "\(spec.dcos.genconf)/\(baseName)"
     if unsafe access(path, F_OK) != 0, errno == ENOENT { return nil }
@@ -109,11 +108,9 @@ struct ImportedFiles {
       ])
   }
 
-  /// Writes the files, and returns all their paths, starting with the DC/OS configuration, and
-  /// those that changed.
-  ///
-  /// The cluster file is written after `genconf/`, so that its presence implies the other files.
-  /// The `.imported` record is written last, so that an interrupted update is repeated.
+  /// Writes the files, and returns all paths, the DC/OS configuration first, and those that
+  /// changed. The cluster file follows `genconf/`, so that its presence implies the other files.
+  /// `.imported` comes last, so that an interrupted update is repeated.
   func write(_ cluster: ImportedCluster, update: Reimport?, earlier: Earlier?) throws -> (
     paths: [String], changed: [String]
   ) {

@@ -116,7 +116,6 @@ extension InitCommand {
     for output in outputs { try replaceFile(output.path, with: output.bytes, mode: output.mode) }
   }
 
-  /// Returns the file's device and inode numbers, following symbolic links.
   private static func identity(of path: String) -> [UInt64]? {
     var status = stat()
     guard unsafe stat(path, &status) == 0 else { return nil }

@@ -9,7 +9,6 @@ import ForgeState
 struct InputReport {
   /// The cluster, or nil if no cluster file was read or it has errors.
   private(set) var spec: ClusterSpec?
-  /// The findings about the cluster file, then those about the DC/OS configuration.
   private(set) var findings: [Finding] = []
   /// The same findings, for machine-readable output.
   private(set) var records: [FindingRecord] = []
@@ -115,7 +114,6 @@ struct InputReport {
 
   func fails(isStrict: Bool) -> Bool { findings.contains { $0.severity == .error || isStrict } }
 
-  /// Returns the lines that follow the findings in text output.
   func summary(isVerbose: Bool, isStrict: Bool) -> [String] {
     var lines: [String] = []
     let isValid = !fails(isStrict: isStrict)

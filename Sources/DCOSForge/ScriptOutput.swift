@@ -5,9 +5,9 @@ import ForgePorts
 import ForgeRedaction
 import ForgeSupport
 
-/// The end of a command's JSON output, which carries the error that the command ends in. A result
-/// that is one document is held back until then and gets the field `error`, so that standard output
-/// stays one document. Otherwise the error is one more line.
+/// The end of a command's JSON output, which reports any error. A single document is held back and
+/// gets an `error` field, so that standard output stays one document. Other output gets the error
+/// as one more line.
 struct ScriptOutput {
   private var document: (any Encodable & Sendable)?
   private var error: ForgeError?
@@ -28,12 +28,12 @@ struct ScriptOutput {
     current.withLock { $0.document = document }
   }
 
-  /// Notes an error that went to standard error. The first one is kept.
+  /// Records the first error that is printed to standard error.
   static func note(_ error: ForgeError) { current.withLock { $0.error = $0.error ?? error } }
 
   static func noteData() { current.withLock { $0.hasPrinted = true } }
 
-  /// Prints the document and the error, if the command has either. `cause` is what ended it.
+  /// Prints any held document and error. `cause` is the error that ended the command.
   static func finish(with status: ExitStatus, cause: ForgeError? = nil) {
     let output = current.withLock { output in
       defer { output = ScriptOutput(hasPrinted: true) }

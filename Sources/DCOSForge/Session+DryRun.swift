@@ -1,5 +1,4 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeClusterAccess
 import ForgeEngine
 import ForgeModel
@@ -8,6 +7,7 @@ import ForgePorts
 import ForgeReporting
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 
 struct DryRun: ParsableArguments {
   @Flag(

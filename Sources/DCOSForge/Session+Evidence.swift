@@ -1,10 +1,10 @@
-import DCOSForgeCore
 import ForgeEvents
 import ForgeHealth
 import ForgeModel
 import ForgePlanning
 import ForgeRedaction
 import ForgeState
+import ForgeWorkflows
 
 extension Session {
   var redaction: Redaction {
@@ -27,9 +27,8 @@ extension Session {
       ])
   }
 
-  /// Runs `body`, and saves evidence and a report if it fails because of a problem in the cluster.
-  ///
-  /// A successful `up` with changes saves only the report. A failure to save does not change the
+  /// Runs `body`, and saves evidence and a report if a problem in the cluster makes it fail. A
+  /// successful `up` with changes saves only the report. A failure to save does not change the
   /// result.
   func runSavingEvidence(
     _ command: Command, _ body: () async throws -> (ExitStatus, ClusterHealth?)

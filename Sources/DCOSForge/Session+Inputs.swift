@@ -7,11 +7,9 @@ import ForgeState
 import FoundationEssentials
 
 extension Session {
-  /// Reads the input files and returns the desired state of the cluster.
-  ///
-  /// For a new cluster, one error lists every missing file. An existing cluster needs its image and
-  /// installer only if the plan uses them. `repair` applies no configuration changes, so it needs
-  /// no input file that the plan does not use.
+  /// Reads the input files and returns the desired state. For a new cluster, one error lists every
+  /// missing file. An existing cluster needs its image and installer only if the plan uses them.
+  /// For `repair`, which applies no configuration changes, that holds for every input file.
   func wanted(for command: Command = .up) async throws -> WantedCluster {
     Console.standard.print(warnings)
     let repairs = command == .repair

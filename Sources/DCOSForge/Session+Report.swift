@@ -1,4 +1,3 @@
-import DCOSForgeCore
 import ForgeEngine
 import ForgeHealth
 import ForgeKeys
@@ -7,9 +6,9 @@ import ForgePlanning
 import ForgePorts
 import ForgeReporting
 import ForgeState
+import ForgeWorkflows
 
 extension Session {
-  /// Estimates the plan's duration from earlier runs.
   func estimate(_ plan: Plan) -> RunEstimate? {
     try? stateDirectory.history().estimate(plan, of: spec)
   }

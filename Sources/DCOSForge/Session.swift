@@ -1,5 +1,4 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeClusterAccess
 import ForgeEngine
 import ForgeEvents
@@ -11,6 +10,7 @@ import ForgePorts
 import ForgeSSH
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 import FoundationEssentials
 
 /// The cluster file, state directory and keys that a command needs to work on a cluster.
@@ -56,7 +56,6 @@ struct Session {
     if let refusal = ClusterIdentity(spec).builtInRefusal(among: domains) { throw refusal }
   }
 
-  /// Throws if the VMs that carry this cluster's name belong to a different cluster.
   @discardableResult
   func checkOwnership(comparingIDs: Bool = true) async throws(ForgeError) -> ClusterOwnership {
     let ownership = try await ClusterOwnership.read(spec, keys: keys, context: try context())

@@ -1,4 +1,3 @@
-import DCOSForgeCore
 import ForgeClusterAccess
 import ForgeEngine
 import ForgeHealth
@@ -8,6 +7,7 @@ import ForgeReporting
 import ForgeSSH
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 
 struct TerminalDelegate: RunDelegate {
   let session: Session

@@ -1,9 +1,9 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeDCOS
 import ForgeModel
 import ForgePlanning
 import ForgeSupport
+import ForgeWorkflows
 import FoundationEssentials
 
 extension Stage: ExpressibleByArgument {}
@@ -15,7 +15,6 @@ extension NodeRole: ExpressibleByArgument {
 extension Wait.Goal: ExpressibleByArgument {}
 
 extension String {
-  /// The argument as a local path, with a leading `~` expanded.
   var asPath: String { expandingHome(ProcessInfo.processInfo.environment) }
 }
 
@@ -23,7 +22,6 @@ extension String {
 struct Release: ExpressibleByArgument {
   var version: DCOSVersion
 
-  /// The newest version of each release branch.
   static var defaultCompletionKind: CompletionKind { .list(DCOSVersion.newest.map(\.description)) }
 
   init?(argument: String) {

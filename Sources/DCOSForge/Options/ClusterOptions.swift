@@ -5,10 +5,8 @@ import ForgeState
 import ForgeSupport
 import FoundationEssentials
 
-/// The options of the commands that work on a cluster and print text or JSON.
-///
-/// The groups here must not contain further groups, because each level of nesting makes
-/// ArgumentParser's checks take four times as long in a debug build.
+/// The options of the commands that work on a cluster and print text or JSON. These groups must not
+/// nest: each level makes ArgumentParser's checks four times slower in a debug build.
 struct SessionOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var stateDirectory: DirectoryOptions
@@ -67,7 +65,6 @@ struct ClusterOptions: ParsableArguments {
     return (cluster, input, reading.findings.filter { !omitted.contains($0.id) })
   }
 
-  /// Returns the cluster and prints the warnings about its file.
   func specWithWarnings(checkingSizes: Bool = false) throws -> ClusterSpec {
     let (spec, _, warnings) = try cluster(checkingSizes: checkingSizes)
     Console.standard.print(warnings)

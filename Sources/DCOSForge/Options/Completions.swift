@@ -4,8 +4,8 @@ import ForgeEvents
 import ForgeGenconf
 import ForgeModel
 import ForgeReporting
-import ForgeSimulation
 import ForgeState
+import ForgeWorld
 import FoundationEssentials
 
 /// The shell completions for option and argument values. They never contact a hypervisor or a node,
@@ -18,7 +18,6 @@ enum Completions {
     return cluster.nodes.map { set + $0.name.description }
   }
 
-  /// The faults that `rehearse --fault` can inject.
   static let faults = CompletionKind.custom { words, _, _ in
     let names = cluster(words)?.nodes.map(\.name.description) ?? []
     return FaultSyntax.patterns.flatMap { pattern in
@@ -34,7 +33,6 @@ enum Completions {
     return history.runs.map { String($0.number) }
   }
 
-  /// The names that `explain` accepts.
   static let subjects = CompletionKind.custom { _, _, _ in
     GenconfParameters.all.map(\.name) + Glossary.ids
   }

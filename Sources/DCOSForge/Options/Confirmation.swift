@@ -10,8 +10,7 @@ struct Confirmation: ParsableArguments {
 
   init(yes: Bool) { self.yes = yes }
 
-  /// Asks for the cluster's name unless `--yes` was given, and throws if it is not typed at a
-  /// terminal.
+  /// Throws unless `--yes` was given or the cluster's name is typed at a terminal.
   func confirm(_ what: String, _ spec: ClusterSpec, acceptingYes: Bool = false)
     async throws(ForgeError)
   {

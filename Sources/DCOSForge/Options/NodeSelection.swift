@@ -1,7 +1,7 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeModel
 import ForgeNodeProtocol
+import ForgeWorkflows
 
 /// The options that select a subset of the nodes.
 struct NodeSelection: ParsableArguments {
@@ -31,8 +31,7 @@ struct NodeSelection: ParsableArguments {
 
   var isEmpty: Bool { names.isEmpty && roles.isEmpty && !all }
 
-  /// Returns the selected and named nodes in the order of the cluster file, or throws if there are
-  /// none.
+  /// Returns the selected and named nodes in the cluster file's order. Throws if there are none.
   func nodes(named others: [String] = [], of session: Session, erasing: Bool = false)
     async throws(ForgeError) -> [NodeSpec]
   {

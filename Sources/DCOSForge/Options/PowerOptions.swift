@@ -1,10 +1,10 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 
 /// The options and the implementation that `stop`, `start` and `restart` share.
 struct PowerOptions: ParsableArguments, ChangingCommand {

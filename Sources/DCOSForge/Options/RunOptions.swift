@@ -62,7 +62,6 @@ struct HealthOptions: ParsableArguments {
   var nodeTimeout: TimeLimit?
 }
 
-/// The option that selects a past run from the journal.
 struct RunOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(

@@ -1,16 +1,14 @@
-import DCOSForgeCore
 import Dispatch
 import ForgeEvents
 import ForgeModel
 import ForgeRedaction
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 import Glibc
 
-/// The writer of all output: results to standard output, and other messages to standard error.
-///
-/// It neutralizes control sequences in untrusted text, so that a terminal interprets only
-/// dcosforge's own.
+/// The writer of results to standard output, and of other messages to standard error. It
+/// neutralizes control sequences in untrusted text, so that a terminal never interprets them.
 struct Console {
   var usesColor: Bool
 
@@ -23,7 +21,6 @@ struct Console {
       && !CommandLine.arguments.contains("--no-color")
   }
 
-  /// Whether the terminal supports no escape sequences.
   static var isDumb: Bool { variable("TERM") == "dumb" }
 
   private static func variable(_ name: String) -> String? {
@@ -46,8 +43,7 @@ struct Console {
 
   func printResult(_ text: TerminalText) { write(text.content, to: STDOUT_FILENO) }
 
-  /// Prints machine-readable output unchanged, except that a terminal gets control characters
-  /// escaped.
+  /// Prints machine-readable output, escaping control characters only on a terminal.
   func printData(_ text: String) {
     ScriptOutput.noteData()
     write(isatty(STDOUT_FILENO) == 1 ? text.escaped : text, to: STDOUT_FILENO)
@@ -68,7 +64,6 @@ struct Console {
   func printNote(_ text: String) { printNote(TerminalText(text)) }
   func printNote(_ text: TerminalText) { write(text.content, to: STDERR_FILENO) }
 
-  /// Announces a slow operation, but only on a terminal.
   func printProgress(_ text: String) {
     if isatty(STDERR_FILENO) == 1 { printNote(text) }
   }
@@ -128,7 +123,6 @@ struct Console {
     OutputQueue.standard.write(bytes, to: STDOUT_FILENO)
   }
 
-  /// Writes part of a live display, without adding a newline.
   func draw(_ text: TerminalText) { put(text, to: STDERR_FILENO) }
 
   private func put(_ text: TerminalText, to descriptor: Int32) {

@@ -9,7 +9,6 @@ final class DownloadProgress: Sendable {
   private let shown = Locked<Moment?>(nil)
   private let clock: any ForgeClock
 
-  /// The minimum intervals between two updates.
   private static let intervals = (terminal: Duration.milliseconds(100), log: Duration.seconds(10))
 
   init(clock: any ForgeClock) { self.clock = clock }

@@ -9,9 +9,9 @@ import Glibc
 /// The error of a command that Ctrl-C or a termination signal cancels.
 struct Interrupted: Error {}
 
-/// Runs `body`, and throws ``Interrupted`` if a signal cancels it or has arrived before. If `run`
+/// Runs `body`, and throws ``Interrupted`` if a signal cancels it or has already arrived. If `run`
 /// is nil, the first signal cancels `body`. Otherwise, the first lets the running steps finish, and
-/// the second cancels them. Calls may be nested; the innermost hears the signal.
+/// the second cancels them. Of nested calls, the innermost receives the signal.
 func withInterrupts<Value: Sendable>(
   to run: ForgeContext? = nil, _ body: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {

@@ -2,7 +2,6 @@ import Dispatch
 import Glibc
 
 enum KeyboardInput {
-  /// Returns the bytes that arrive on standard input, read on a separate thread.
   static func inputStream() -> AsyncStream<[UInt8]> {
     let (keys, continuation) = AsyncStream<[UInt8]>.makeStream()
     DispatchQueue.global().async {

@@ -23,12 +23,10 @@ final class LiveTerminal: Sendable {
   private let style: TextStyle
   private let clock: any ForgeClock
   private let expected: Duration?
-  /// Whether the progress table is shown instead of plain lines.
   let isLive: Bool
-  /// Whether nothing is printed but what the steps wait for, because the events go out as JSON.
+  /// Whether only what the steps wait for is printed, because the events are printed as JSON.
   private let isQuiet: Bool
 
-  /// The interval between redraws, even if no event arrives.
   static let interval = Duration.milliseconds(250)
 
   init(
@@ -44,8 +42,7 @@ final class LiveTerminal: Sendable {
     state = Locked(State(filter: isVerbose ? nil : PlainFilter(spec), latestAt: clock.now))
   }
 
-  /// Starts showing the progress table. A duration that the operator specified overrides
-  /// `expected`.
+  /// Shows the progress table. A duration that the operator specified overrides `expected`.
   func begin(_ spec: ClusterSpec, _ plan: Plan, expected: Duration? = nil) {
     guard isLive else { return }
     let expected = self.expected ?? expected
@@ -76,8 +73,7 @@ final class LiveTerminal: Sendable {
     }
   }
 
-  /// Redraws the progress table, or without one says what the slow steps wait for. Call this method
-  /// once per ``interval``.
+  /// Redraws the table, or else prints what slow steps wait for. Call it once per ``interval``.
   func tick() {
     guard OutputQueue.standard.isEmpty else { return }
     state.withLock { state in

@@ -5,7 +5,6 @@ import Glibc
 /// A queue that writes output in order on its own thread, so that a stalled reader cannot delay
 /// lease renewals, timeouts or signal handling.
 final class OutputQueue: Sendable {
-  /// The queue for both standard output and standard error.
   static let standard = OutputQueue()
 
   /// The number of queued bytes above which ``waitForCapacity()`` suspends.
@@ -42,7 +41,7 @@ final class OutputQueue: Sendable {
     }
   }
 
-  /// Whether no output is queued. Until then, displays skip frames, which nobody would see.
+  /// Whether no output is queued. Displays skip frames otherwise, as nobody would see them.
   var isEmpty: Bool { state.withLock { $0.waiting == 0 } }
 
   /// Waits until the reader of the output has caught up, or until the task is canceled.

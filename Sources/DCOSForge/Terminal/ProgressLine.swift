@@ -14,12 +14,10 @@ final class ProgressLine: Sendable {
   private let state = Locked(State())
   private let clock: any ForgeClock
 
-  /// The minimum interval between two redraws.
   private static let interval = Duration.milliseconds(100)
 
   init(clock: any ForgeClock) { self.clock = clock }
 
-  /// Records the bytes copied for one node, and redraws the total for all nodes.
   func show(_ node: NodeName, _ done: Int64, of total: Int64) {
     let columns = Int(ct_columns(2))
     guard columns > 0, OutputQueue.standard.isEmpty else { return }

@@ -1,4 +1,3 @@
-import DCOSForgeCore
 import ForgeEngine
 import ForgeEvents
 import ForgeKeys
@@ -8,6 +7,7 @@ import ForgePorts
 import ForgeReporting
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 
 /// The connection of a run to the terminal and the journal.
 struct RunView {
@@ -57,7 +57,6 @@ struct RunView {
     return report
   }
 
-  /// Prints the plan's warnings that this command has not printed yet.
   func showWarnings(of plan: Plan) {
     let new = warned.withLock { warned in plan.warnings.filter { warned.insert($0).inserted } }
     Console.standard.printNote(new.map { "warning: \($0)" }.joined(separator: "\n"))

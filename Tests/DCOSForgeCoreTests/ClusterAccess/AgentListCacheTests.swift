@@ -6,9 +6,9 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct AgentListCacheTests {
   private static let agents = AgentsReport(
@@ -16,7 +16,6 @@ import Testing
       .init(hostname: "10.2.0.\($0)", id: "S\($0)", isActive: true, cpus: 1, memory: 512)
     }, source: "10.1.1.49")
 
-  /// When 100 callers want the agent list at once, only one of them queries the Mesos leader.
   /// Callers that need a newer list must wait for the next query.
   @Test func concurrentCallersShareOneQueryForTheAgentList() throws {
     let (first, second, later, questions) = try Simulation.run(seed: 1) { cluster in
@@ -51,8 +50,6 @@ import Testing
     #expect(questions == 1)
   }
 
-  /// A list of 100 agents is refetched at most every five seconds, and never while it satisfies the
-  /// caller.
   @Test func listOf100AgentsIsRefetchedAtMostEveryFiveSecondsAndOnlyIfACallerNeedsMore() throws {
     let questions = try Simulation.run(seed: 1) { cluster in
       let clock = cluster.context().clock

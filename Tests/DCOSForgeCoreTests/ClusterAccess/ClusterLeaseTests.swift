@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeDCOS
 @testable import ForgeEngine
@@ -10,15 +9,15 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Tests the cluster lease on a simulated hypervisor, with competing holders that are alive, dead
-/// or have a wrong clock.
+/// Tests of the lease against holders that are alive, dead or have a wrong clock.
 @Suite(.limited(.cpu)) struct ClusterLeaseTests {
   // MARK: Full hypervisor disk
 
@@ -164,7 +163,6 @@ import Testing
     #expect(cluster.state.now.sinceStart < .seconds(102))
   }
 
-  /// Both runs find the same dead holder and try to take over its lease at the same time.
   @Test func exactlyOneOfTwoConcurrentRunsTakesOverAnExpiredLease() throws {
     for seed in 0..<UInt64(Simulated.seeds) {
       let cluster = SimulatedCluster(seed: seed)
@@ -317,8 +315,8 @@ import Testing
 
   // MARK: Late renewals
 
-  /// Each argument is the time in milliseconds at which the hypervisor stops responding. The values
-  /// fall before `up` reads the lease, before its first step, and between later steps.
+  /// The hypervisor stalls after this many milliseconds: before `up` reads the lease, before its
+  /// first step, or between later steps.
   @Test(arguments: [0, 10, 30, 100, 1500, 20_000, 180_000, 240_000, 420_000])
   func upSurvivesA36SecondHypervisorStall(_ milliseconds: Int) throws {
     let stall = Fault.hypervisorStalls("", at: .milliseconds(milliseconds), lasting: .seconds(36))
@@ -442,8 +440,6 @@ import Testing
 
   // MARK: Failed calls and killed runs
 
-  /// The hypervisor call fails either before or after it takes effect. In both cases, no lease may
-  /// remain to block the next run.
   @Test(arguments: 1...12, [false, true])
   func runSucceedsAndReleasesLeaseWhenAnyOneHypervisorCallFails(_ number: Int, _ afterEffect: Bool)
     throws
@@ -492,8 +488,7 @@ import Testing
 }
 
 private enum OtherHolders {
-  /// Returns the lease of a run on another workstation that has just sent a heartbeat. That
-  /// workstation's clock is fast by `ahead`.
+  /// Returns a freshly renewed lease from a workstation whose clock is fast by `ahead`.
   static func alice(on cluster: SimulatedCluster, ahead: Duration = .zero) -> Lease {
     let now = cluster.clock.wallMilliseconds
     return Lease(
@@ -524,8 +519,7 @@ private enum Run {
     return notes.withLock { $0 }
   }
 
-  /// Runs `body` under the lease in a new simulated run, and returns the messages that the operator
-  /// would see.
+  /// Runs `body` under the lease, and returns the messages that the operator would see.
   @discardableResult
   static func body(
     on cluster: SimulatedCluster, uuid: String = "mine", waiting limit: Duration = .zero,
@@ -574,7 +568,6 @@ private enum Run {
     }
   }
 
-  /// Makes the next `count` hypervisor calls fail with a lost connection.
   static func failNextHypervisorCalls(_ cluster: SimulatedCluster, count: Int) {
     let next = cluster.state.hypervisorCalls + 1
     for number in next..<next + count {

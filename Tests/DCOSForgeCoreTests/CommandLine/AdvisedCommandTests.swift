@@ -9,7 +9,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Pastes advised commands into a real shell, in which each program only reports what it was given.
+/// Tests that paste advised commands into a real shell, whose programs only print their arguments.
 @Suite(.limited(.io)) struct AdvisedCommandTests {
   private static let names = [
     "a b", "$(touch x)", "`touch x`", "it's", "\"; touch x; \"", "lxb00[1-3]", "*", "~", "=ls", "",
@@ -127,7 +127,9 @@ import Testing
       KnownFaults.all.flatMap(\.next.possible)
     }
     let refused = /^(virsh|dcosforge (wipe|stop|start|restart|console|snapshot|disks))\b/
-    #expect(next.filter { $0.line.contains(refused) } == [] && next.contains(.reimageMachine))
+    #expect(next.filter { $0.line.contains(refused) } == [])
+    #expect(
+      next.contains { $0.action == .external(.reimageMachine) && !$0.text.contains("--identity") })
   }
 
   @Test(arguments: [

@@ -12,7 +12,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Commands that dcosforge suggests repeat the `-c` and `--state-dir` options that the user gave.
+/// Tests that advised commands repeat the user's `-c` and `--state-dir` options.
 @Suite(.limited(.io)) struct AdvisedOptionsTests {
   private func with<Value>(
     config: String? = "a", variable: String? = nil, _ body: () throws -> Value

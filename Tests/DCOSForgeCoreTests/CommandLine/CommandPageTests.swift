@@ -5,8 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Checks that the command reference, the `--help` texts and the table of exit codes match the
-/// commands.
+/// Tests that the command reference, `--help` and the table of exit codes match the commands.
 @Suite(.limited(.io)) struct CommandPageTests {
   // MARK: Command reference
 
@@ -44,7 +43,6 @@ import Testing
     return lines.joined(separator: "\n") + "\n"
   }
 
-  /// Splits a command's help discussion into its prose and its example lines.
   private static func parts(of command: HelpDump.Command) -> (text: String, examples: [String]) {
     let parts = (command.discussion ?? "").components(separatedBy: "Examples:\n")
     let examples = parts.count > 1 ? parts[1].split(separator: "\n") : []
@@ -78,8 +76,7 @@ import Testing
 
   // MARK: Help texts
 
-  /// Checking a sample of the commands is enough, because dumping the help already makes
-  /// ArgumentParser validate every command declaration.
+  /// A sample is enough, because ArgumentParser validates every command when it dumps the help.
   @Test func helpOptionSucceedsForASampleOfTheCommands() async throws {
     let commands = try await HelpDump.commands()
     try await Executable.inDirectory { tool in
@@ -120,8 +117,7 @@ import Testing
 
   // MARK: Exit codes
 
-  /// Operators' scripts rely on the exit codes, and `packaging/man` copies the README's table of
-  /// them.
+  /// Scripts rely on the exit codes, and `packaging/man` copies the README's table of them.
   @Test func readmeListsEveryExitCode() throws {
     let text = try String(contentsOfFile: ProjectTree.root + "/README.md", encoding: .utf8)
     let table = try #require(text.components(separatedBy: "## Exit codes\n").last)

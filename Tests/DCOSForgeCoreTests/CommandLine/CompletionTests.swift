@@ -5,10 +5,9 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Tests shell tab completion.
+/// Tests of shell tab completion.
 @Suite(.limited(.io)) struct CompletionTests {
-  /// Returns the completions that bash offers for the last word of `line`. The generated script in
-  /// the file `completion` is called the way bash's readline calls it.
+  /// Completes the last word of `line` by calling the script `completion` as readline does.
   private func completions(_ line: [String], in tool: Executable) async throws -> [String] {
     let script = """
       tool=$1; shift; export DCOSFORGE_STATE_DIR=$PWD/state

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Tests which files the commands read and how messages refer to those files.
+/// Tests of which files the commands read, and how messages refer to them.
 @Suite(.limited(.io)) struct FileLookupTests {
   private func move(_ tool: Executable, _ old: String, to new: String) throws {
     try FileManager.default.moveItem(
@@ -74,8 +74,7 @@ import Testing
     }
   }
 
-  /// `up` must test the same script that DC/OS installs, and DC/OS converts CRLF line endings to
-  /// LF.
+  /// `up` must test the same script that DC/OS installs, and DC/OS converts CRLF to LF.
   @Test func genconfReadsScriptNamedByIPDetectFilenameAndNormalizesLineEndings() async throws {
     try await Executable.inDirectory { tool in
       try FileManager.default.createDirectory(

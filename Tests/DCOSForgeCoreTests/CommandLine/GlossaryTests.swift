@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Checks that `dcosforge explain` knows every ID that a command prints.
+/// Tests that `explain` knows every ID that a command prints.
 @Suite(.limited(.io)) struct GlossaryTests {
   private func missing<ID: CaseIterable & RawRepresentable<String>>(
     _ type: ID.Type, from section: Glossary.Section

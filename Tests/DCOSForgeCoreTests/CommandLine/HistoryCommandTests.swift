@@ -7,10 +7,9 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Tests the `history`, `timeline` and `events` commands.
+/// Tests of `history`, `timeline` and `events`.
 @Suite(.limited(.io)) struct HistoryCommandTests {
-  /// Returns the events of a one-step run that starts `second` seconds after a fixed date. A killed
-  /// run has no finish events.
+  /// Returns the events of a one-step run that starts `second` seconds after a fixed date.
   private static func run(at second: Int, isKilled: Bool) -> [Event] {
     let id = StepID(.pool)
     var kinds: [Event.Kind] = [

@@ -5,17 +5,15 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Runs the examples in the manual.
+/// Tests that run the examples in the manual. Each `##` section runs in a new directory with the
+/// files that `init` writes.
 ///
-/// Each `##` section runs in a new directory that contains the files that `dcosforge init` writes.
+/// A `yaml` block is appended to the file that its first line names, or replaces the file if it has
+/// a `version` key. An `sh` block is run, and an `sh exit=3` block must exit with that code. A
+/// `text` block after it is the complete expected output, where `…` matches any text.
 ///
-/// - A `yaml` block is appended to the file that its first line names. If the block has a `version`
-///   key, it replaces the file.
-/// - An `sh` block is run. An `sh exit=3` block must exit with that code.
-/// - A `text` block after an `sh` block is the complete expected output, where `…` matches any
-///   text.
-/// - An `sh lab` block needs a cluster, so only `lab/run pages` runs it.
-/// - A `bash` block is not run, and neither is a section without an `sh` block.
+/// An `sh lab` block needs a cluster, so only `lab/run pages` runs it. A `bash` block is not run,
+/// and neither is a section without an `sh` block.
 @Suite(.limited(.io)) struct HowToPageTests {
   @Test(arguments: ["tutorial.md", "recipes.md", "hosts.md", "upgrading.md"])
   func manualExamplesProduceTheDocumentedOutput(_ page: String) async throws {

@@ -2,15 +2,15 @@ import Foundation
 import Testing
 
 @testable import DCOSForge
-@testable import DCOSForgeCore
 @testable import ForgeConfiguration
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
+@testable import ForgeWorkflows
 
-/// Tests the files that `import` writes.
+/// Tests of the files that `import` writes.
 @Suite(.limited(.cpu)) struct ImportedFilesTests {
   private func cluster(hasCheckDirectory: Bool) throws -> ImportedCluster {
     var active = ActiveConfiguration()

@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Tests how commands lock the cluster and ask for confirmation.
+/// Tests of how commands lock the cluster and ask for confirmation.
 @Suite(.limited(.io)) struct LockCommandTests {
   private static let file = """
     version: 1
@@ -42,8 +42,7 @@ import Testing
     }
   }
 
-  /// Without a terminal, dcosforge cannot ask for confirmation, so it ignores the cluster name on
-  /// standard input.
+  /// Without a terminal, the cluster name on standard input does not count as confirmation.
   @Test func destroyWithoutTerminalRequiresYesOption() async throws {
     try await inDirectory { tool, _ in
       let uuid = ClusterIdentity.uuid("network", "north")

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Tests the `logs` command and its `--bundle` option.
+/// Tests of `logs` and its `--bundle` option.
 @Suite(.limited(.io)) struct LogsCommandTests {
   @Test(arguments: [
     (["--component", "exhibitr"], "did you mean exhibitor?"),
@@ -42,8 +42,7 @@ import Testing
     }
   }
 
-  /// The exact message shows that the path is checked before any node is contacted. A later write
-  /// failure has a different message.
+  /// The exact message shows the order, because a later write failure has a different one.
   @Test func logsRejectsUnwritableBundlePathBeforeContactingNodes() async throws {
     try await Executable.withUnreachableCluster { tool in
       let pipe = tool.directory.appending(path: "pipe").path(percentEncoded: false)

@@ -5,9 +5,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Tests the parts of `ssh`, `exec`, `cp`, `endpoints` and similar commands that need no cluster.
+/// Tests of the parts of `ssh`, `exec`, `cp` and similar commands that need no cluster.
 @Suite(.limited(.io)) struct OperatingCommandTests {
-  /// Writes an executable shell script to the `bin` directory.
   private func installFakeProgram(_ tool: Executable, _ name: String, _ body: String) throws {
     let directory = tool.directory.appending(path: "bin")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
@@ -16,8 +15,6 @@ import Testing
       [.posixPermissions: 0o755], ofItemAtPath: directory.appending(path: name).path)
   }
 
-  /// Returns an environment whose `PATH` contains only the fake programs, and whose state directory
-  /// is a relative path with a space.
   private func environment(_ tool: Executable) -> [String: String] {
     [
       "PATH": tool.directory.appending(path: "bin").path, "DCOSFORGE_STATE_DIR": "sta te",
@@ -88,8 +85,7 @@ import Testing
     }
   }
 
-  /// A large cluster needs a high limit on open files, because dcosforge opens a connection to each
-  /// node.
+  /// A large cluster needs many open files, because each node has its own connection.
   @Test func commandRaisesSoftOpenFileLimitAtStartup() async throws {
     try await Executable.inDirectory { tool in
       try installFakeProgram(tool, "curl", "ulimit -Sn >>limits; printf 000; exit 7")
@@ -144,7 +140,7 @@ import Testing
     }
   }
 
-  /// This fake curl responds only for the second master's dashboard.
+  /// A fake curl that responds only for the second master's dashboard.
   private static let curl = #"""
     for url; do :; done
     case $url in

@@ -10,9 +10,9 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Tests writing output to destinations that are slow, closed or full.
+/// Tests of output to destinations that are slow, closed or full.
 @Suite(.limited(.io)) struct OutputTests {
-  /// These commands print a result without needing a cluster.
+  /// Commands that print a result without a cluster.
   static let commands = [
     "--help", "--version", "config schema", "config show", "explain machine-gone",
     "rehearse --seeds 1..1",
@@ -112,7 +112,6 @@ import Testing
   }
 }
 
-/// Wraps a POSIX pipe and closes both ends on deinitialization.
 private final class Pipe: Sendable {
   let input, output: Int32
 

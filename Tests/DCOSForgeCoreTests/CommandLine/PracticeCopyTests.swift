@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Tests `init --from`, which writes the files for a practice copy of an existing cluster.
+/// Tests of `init --from`, which writes the files for a practice copy of a cluster.
 @Suite(.limited(.io)) struct PracticeCopyTests {
   private static let file = """
     version: 1
@@ -175,7 +175,9 @@ import Testing
     let wide = try practice("dcos_ucr_default_bridge_subnet: 10.0.0.0/8", of: source)
     #expect(try wide.freeNetwork().description == "192.168.201.0/24")
     #expect(try practice("{}", of: source).freeNetwork().description == "10.202.1.0/24")
-    #expect(throws: ForgeError.self) { try practice("a: [", of: source) }
+    expectError(.configuration, "the DC/OS configuration cannot be parsed") {
+      try practice("a: [", of: source)
+    }
   }
 
   @Test(arguments: ["-practice", "-01234567"])

@@ -4,10 +4,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Tests the exit codes and output of `dcosforge rehearse`.
+/// Tests of the exit codes and output of `rehearse`.
 @Suite(.limited(.io)) struct RehearseCommandTests {
-  /// The rehearsal is asked to kill the simulated run at a point that the run never reaches, so it
-  /// must not report success.
   @Test func rehearseFailsWhenKillPointIsBeyondTheEndOfTheRun() async throws {
     try await Executable.inDirectory { tool in
       let killed = try await tool.run("rehearse", "--kill-at", "20")

@@ -14,8 +14,7 @@ import Testing
 @Suite(.limited(.cpu)) struct RemedyTests {
   private static let node = Samples.spec.nodes[1]
 
-  /// Returns the command lines that the parser rejects. In a line, `§` is a placeholder for any
-  /// value.
+  /// Returns the command lines that the parser rejects. `§` stands for any value.
   private func rejected(_ lines: some Sequence<String>) -> [String] {
     let samples = ["--component": "docker", "--role": "agent", "--until": "quorum"]
     return lines.filter { line in

@@ -7,13 +7,13 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// With `-o json`, every command that ends in an error prints that error on standard output.
+/// Tests that with `-o json`, every command prints its error on standard output.
 @Suite(.limited(.io)) struct ScriptOutputTests {
   enum Ending: CaseIterable {
     case unknownOption, invalidFile, missingFile, noLibvirt
   }
 
-  /// What a command needs besides options to get as far as its cluster.
+  /// The arguments that each command needs, besides options, to get as far as its cluster.
   private static let arguments: [String: [String]] = [
     "wipe": ["--all"], "exec": ["--all", "--", "true"], "cp": ["cluster.yaml", "boot:/tmp/x"],
     "restore": ["cluster.yaml"], "import": ["--ssh-config", "cluster.yaml", "nowhere.invalid"],

@@ -4,7 +4,7 @@ import Testing
 @testable import DCOSForge
 @testable import ForgeTestBasics
 
-/// Each test runs in a process of its own, to which it sends real signals.
+/// Tests that each run in a process of their own, to which they send real signals.
 @Suite(.limited(.io)) struct SignalTests {
   /// Sends the signal to this process, and waits for far longer than its delivery takes.
   private static func signalAndWait(_ number: Int32) async throws {

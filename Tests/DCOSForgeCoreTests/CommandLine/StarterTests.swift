@@ -11,7 +11,7 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// Tests the options of `init`, named images, and the vendor's installers.
+/// Tests of the options of `init`, named images, and the vendor's installers.
 @Suite(.limited(.io)) struct StarterTests {
   @Test(arguments: [
     ("--masters 1 --agents 1 --dcos-version v2.2.1", "1 master, 1 agent"),

@@ -5,8 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Checks that the only control sequences that reach a terminal are those that dcosforge itself
-/// emits.
+/// Tests that only dcosforge's own control sequences reach a terminal.
 @Suite(.limited(.io)) struct TerminalTests {
   private static let hostile = "a\u{1B}[5mb\u{9B}5mc\u{202E}d\u{7F}"
   private static let replaced = "ab\u{FFFD}5mc\u{FFFD}d\u{FFFD}"
@@ -31,8 +30,7 @@ import Testing
     }
   }
 
-  /// JSON output uses `\u` escapes instead of replacement characters, so the decoded value is
-  /// unchanged.
+  /// JSON uses `\u` escapes, not replacement characters, so the decoded value is unchanged.
   @Test func jsonOutputEscapesNonASCIIControlCharactersAndDELOnlyOnATerminal() async throws {
     try await Executable.inDirectory { program in
       let name = Self.hostile + ".yaml"

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Tests `validate`, `render` and `explain` on the DC/OS configuration in `genconf/`.
+/// Tests of `validate`, `render` and `explain` on the DC/OS configuration in `genconf/`.
 @Suite(.limited(.io)) struct ValidateCommandTests {
   private static let good = """
     bootstrap_url: http://10.1.1.8:8080
@@ -21,8 +21,7 @@ import Testing
 
     """
 
-  /// This configuration has two masters, which DC/OS rejects, and a misspelled key, which DC/OS
-  /// ignores.
+  /// A configuration with two masters, which DC/OS rejects, and a misspelled key, which it ignores.
   private static let bad = good.replacing(", 10.1.1.51", with: "") + "clustr_name: x\n"
 
   private struct Report: Decodable {
@@ -103,8 +102,6 @@ import Testing
     }
   }
 
-  /// With a cluster file, parameters that follow from the nodes are filled in before DC/OS's rules
-  /// are evaluated.
   @Test func parametersMissingFromGenconfAreFilledInFromClusterFile() async throws {
     try await Executable.withGenconf(SampleFiles.shortConfig) { tool in
       try tool.write("version: 1\ncluster: north\ndcos: {genconf: g}\n", to: "dcosforge.yaml")

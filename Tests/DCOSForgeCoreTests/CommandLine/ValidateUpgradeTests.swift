@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Tests `validate --from`, which checks the upgrade from the installed DC/OS version.
+/// Tests of `validate --from`, which checks the upgrade from the installed DC/OS version.
 @Suite(.limited(.io)) struct ValidateUpgradeTests {
   private static let genconf = """
     resolvers: [10.1.1.1]
@@ -26,13 +26,12 @@ import Testing
 
   private struct Outcome {
     var status: CommandResult.Status
-    /// These are the errors and warnings from `validate` whose IDs the test asked for.
+    /// The findings whose IDs the test asked for.
     var findings: [Finding]
-    /// This is what `validate` prints to standard output in text format.
+    /// The standard output in text format.
     var summary: String
   }
 
-  /// Validates a cluster file whose DC/OS version is `release`, as an upgrade from `installed`.
   private func validate(
     _ release: String, from installed: String?, _ ids: [String]
   ) async throws -> Outcome {

@@ -3,7 +3,7 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeTestBasics
 
-/// Checks that the configuration reference matches the keys that the reader defines.
+/// Tests that the configuration reference matches the keys that the reader defines.
 @Suite(.limited(.cpu)) struct ConfigurationPageTests {
   private static let page = "docs/reference/configuration.md"
 

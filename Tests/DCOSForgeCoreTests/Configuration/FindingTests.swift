@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Pairs an invalid cluster file with the validation error that it must produce.
+/// An invalid cluster file and the error that it must produce.
 struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
   var id: String
   var text: String
@@ -21,16 +21,14 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
     self.hint = hint
   }
 
-  /// Returns an invalid cluster file that has `version: 1` followed by `text`, and must produce the
-  /// error `id` in line 2.
+  /// Returns a file with `text` below `version: 1`, which must produce the error `id` in line 2.
   static func below(_ id: String, _ text: String, _ column: Int, hint: String = "")
     -> InvalidClusterFile
   {
     InvalidClusterFile(id, "version: 1\n" + text, 2, column, hint: hint)
   }
 
-  /// Returns an invalid cluster file that has one bootstrap node followed by `entries`, and must
-  /// produce the error `id` in line 4.
+  /// Returns a file with `entries` below a bootstrap node, which must produce `id` in line 4.
   static func nodes(_ id: String, _ entries: String, _ column: Int, hint: String = "")
     -> InvalidClusterFile
   {
@@ -392,8 +390,6 @@ struct InvalidClusterFile: Sendable, CustomTestStringConvertible {
 }
 
 extension InvalidClusterFile {
-  /// Returns a copy of the invalid cluster file whose error is expected at the given line and
-  /// column.
   fileprivate func at(_ line: Int, _ column: Int) -> InvalidClusterFile {
     InvalidClusterFile(id, text, line, column, hint: hint)
   }

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Checks entries of `ssh.authorized_keys` against sshd's grammar.
+/// Tests of `ssh.authorized_keys` entries against sshd's grammar.
 @Suite(.limited(.cpu)) struct KeyEntryTests {
   private func findings(_ entries: [String], image: String = "name: centos-7") -> [Finding] {
     let items = entries.map { "  - '\($0.replacing("KEY", with: Samples.publicLine(1)))'\n" }

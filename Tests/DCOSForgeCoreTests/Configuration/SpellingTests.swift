@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests cluster files with the variations and mistakes that come from typing, pasting and saving.
+/// Tests of cluster files with the variations and mistakes of typing, pasting and saving.
 @Suite(.limited(.cpu)) struct SpellingTests {
   private func read(_ text: String) -> ClusterFileReader.Reading {
     ClusterFileReader(environment: ["HOME": "/home/op", "PASSWORD": "Hunter2Hunter2"])

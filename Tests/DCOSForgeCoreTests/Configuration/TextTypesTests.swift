@@ -5,8 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Checks that the cluster file accepts the same values as the programs that consume them, such as
-/// ssh, yum and Docker.
+/// Tests that the cluster file accepts the same values as programs such as ssh, yum and Docker.
 @Suite(.limited(.cpu)) struct TextTypesTests {
   private static let digest = "@sha256:" + String(repeating: "a", count: 64)
 

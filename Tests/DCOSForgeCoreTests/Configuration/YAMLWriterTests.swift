@@ -12,8 +12,7 @@ import Testing
     YAMLNode(.scalar(text, style), position: here)
   }
 
-  /// Represents a YAML node for comparison, ignoring source positions and the quoting style of
-  /// strings.
+  /// A YAML node without its source position and quoting style.
   private indirect enum SemanticValue: Hashable {
     case plain(String)
     case string(String)

@@ -4,7 +4,6 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeTestHypervisors
 
-/// Tests the lease behavior that every hypervisor back end must implement.
 extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all)
   func leaseCanBeCreatedRenewedAndRemovedRepeatedly(_ backEnd: HypervisorBackEnd) async throws {
@@ -163,7 +162,6 @@ extension HypervisorContractTests {
 }
 
 extension HypervisorWorld {
-  /// Returns a lease that the named run holds on this test's cluster.
   func lease(_ run: String) -> Lease {
     Lease(
       cluster: tag, uuid: uuid(run),

@@ -4,7 +4,6 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeTestHypervisors
 
-/// Tests the snapshot behavior that every hypervisor back end must implement.
 extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all)
   func snapshotsCanBeListedAndDeletedAndRevertRestoresMetadata(_ backEnd: HypervisorBackEnd)

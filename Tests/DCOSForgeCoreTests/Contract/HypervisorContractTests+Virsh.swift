@@ -3,11 +3,10 @@ import Testing
 @testable import ForgeLibvirt
 @testable import ForgeModel
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestHypervisors
+@testable import ForgeWorld
 
-/// Checks that every back end reports the same state after an operator changes something with
-/// `virsh`.
+/// Tests that every back end reports the same state after a change with `virsh`.
 extension HypervisorContractTests {
   private func simulate(_ action: VirshAction, _ uuid: String, in world: HypervisorWorld) {
     (world.hypervisor as? SimulatedHypervisor)?.cluster.change { world in

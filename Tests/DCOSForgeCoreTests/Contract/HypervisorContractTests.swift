@@ -11,7 +11,7 @@ import Testing
 @testable import ForgeTestHypervisors
 @testable import ForgeTestSamples
 
-/// Tests the behavior that every back end of ``Hypervisor`` must implement.
+/// Tests of the behavior that every back end of ``Hypervisor`` must implement.
 @Suite(.limited(.io)) struct HypervisorContractTests {
   // MARK: Host
 
@@ -156,10 +156,9 @@ import Testing
     }
   }
 
-  /// A prepared layer is a disk image that node disks use as their backing file, and is itself a
-  /// qcow2 overlay. Its seal is an empty volume that marks the layer as complete.
+  /// A prepared layer's seal is an empty volume that marks the layer as complete.
   @Test(arguments: HypervisorBackEnd.all)
-  func qcow2OverlayCanBeBackedByAPreparedImageThatIsItselfAnOverlay(_ backEnd: HypervisorBackEnd)
+  func qcow2OverlayCanBeBackedByAPreparedLayerThatIsItselfAnOverlay(_ backEnd: HypervisorBackEnd)
     async throws
   {
     try await backEnd.inWorld { world in

@@ -3,14 +3,13 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
 extension RemoteShellBackEnd {
-  /// This back end connects to a node of a simulated cluster.
   static let simulated = RemoteShellBackEnd(testDescription: "simulation") { body in
     _ = try Simulation.run(seed: 1) { cluster in
       try await SmallWorld.up(cluster, count: 1)
@@ -27,7 +26,7 @@ extension RemoteShellBackEnd {
   }
 }
 
-/// Checks that the simulated shell fulfills the ``RemoteShell`` contract.
+/// Tests that the simulated shell fulfills the ``RemoteShell`` contract.
 @Suite(.limited(.io), .timeLimit(.minutes(5)), .serialized) struct RemoteShellContractTests {
   @Test func commandReturnsExitStatusAndOutput() async throws {
     try await RemoteShellContract.runReturnsExitStatusAndOutput(on: .simulated)

@@ -4,7 +4,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 
-/// Tests how `logs` interprets component names and `--since` times.
+/// Tests of how `logs` interprets component names and `--since` times.
 @Suite struct LogSourceTests {
   private static let version = DCOSVersion(1, 11, 2)
 

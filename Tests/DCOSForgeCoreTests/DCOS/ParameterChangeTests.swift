@@ -4,7 +4,7 @@ import Testing
 @testable import ForgeGenconf
 @testable import ForgeModel
 
-/// Tests how a changed DC/OS parameter is classified for a running cluster.
+/// Tests of how a changed DC/OS parameter is classified for a running cluster.
 @Suite struct ParameterChangeTests {
   @Test(arguments: [
     "dns_search", "docker_remove_delay", "gc_delay", "resolvers", "telemetry_enabled", "use_proxy",
@@ -14,8 +14,7 @@ import Testing
     #expect(ParameterChange.of(name) == .documented)
   }
 
-  /// Each argument pairs a parameter with a phrase that must appear in the explanation of why
-  /// changing it is risky.
+  /// Each phrase must appear in the explanation of why changing the parameter is risky.
   @Test(arguments: [
     ("docker_stop_timeout", "when it starts"), ("ui_banner", "when it starts"),
     ("mesos_max_completed_frameworks", "when it starts"), ("oauth_client_id", "log in again"),
@@ -68,8 +67,7 @@ import Testing
     #expect(reason.contains(words))
   }
 
-  /// Parameters that DC/OS computes need no classification, because its installer refuses to let an
-  /// operator set them.
+  /// Computed parameters need no classification, because the installer lets nobody set them.
   @Test func everyParameterThatOperatorsCanSetIsClassifiedByItsEffectOnARunningCluster() {
     let undecided = GenconfParameters.all.filter { parameter in
       !DCOSVersion.newest.allSatisfy {
@@ -79,8 +77,7 @@ import Testing
     #expect(undecided.map(\.name) == [])
   }
 
-  /// A row of the classification table whose name matches no parameter would silently have no
-  /// effect.
+  /// A row whose name matches no parameter would silently have no effect.
   @Test func tableOfParameterChangeEffectsNamesOnlyKnownDCOSParameters() {
     let known = GenconfParameters.all.map(\.name) + ["installer"]
     for name in ParameterChange.rows.flatMap(\.names) where !name.hasPrefix("genconf/") {

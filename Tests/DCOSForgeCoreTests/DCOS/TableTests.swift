@@ -4,8 +4,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 
-/// Compares dcosforge's tables of ports and systemd units with an independent transcription of
-/// DC/OS's own lists.
+/// Tests of the port and unit tables against an independent transcription of DC/OS's lists.
 @Suite struct TableTests {
   static let masterPorts1_11 = [
     53, 80, 443, 1050, 2181, 5050, 7070, 8080, 8101, 8123, 8181, 9000, 9942, 9990, 15055, 36771,

@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeTestBasics
 
-/// Checks that the tables in `docs/upgrading.md` match the source code.
+/// Tests that the tables in `docs/upgrading.md` match the code.
 @Suite(.limited(.cpu)) struct UpgradePageTests {
   private static let page = "docs/upgrading.md"
 

@@ -3,11 +3,10 @@ import Testing
 @testable import ForgeDCOS
 @testable import ForgeModel
 
-/// Compares the supported upgrades, cell by cell, with the tables in DC/OS's documentation.
+/// Tests of the supported upgrades against the tables in DC/OS's documentation.
 @Suite struct UpgradePathTests {
-  /// This transcribes the upgrade tables in DC/OS's documentation, without their empty rows.
-  /// Upstream, the last row of the "Patching" table for 1.13 is labeled 1.13.7 a second time. It
-  /// appears here as 1.13.9.
+  /// The upgrade tables in DC/OS's documentation, without their empty rows. Upstream, the last row
+  /// of the "Patching" table for 1.13 is labeled 1.13.7 a second time. It appears here as 1.13.9.
   private static let upstreamTables = """
     to 1.11 0 1 2 3 4 5 6 7 8 9 10 11 12 13
     1.11.0  - x x x x x x x x x -  -  -  -
@@ -121,13 +120,13 @@ import Testing
     2.1.1   x
     """
 
-  /// These upgrades are not in the tables of DC/OS's documentation, but follow from its sentence
-  /// "from any current release to the next".
+  /// Upgrades that are not in the tables, but follow from the documentation's sentence "from any
+  /// current release to the next".
   private static let next = [
     "1.13.8 1.13.9", "2.1.1 2.1.2", "2.1.2 2.1.3", "2.2.0 2.2.1",
   ]
 
-  /// This contains every documented upgrade as a pair of versions, such as `1.11.4 1.12.0`.
+  /// Every documented upgrade, in the form `1.11.4 1.12.0`.
   private var pairs: Set<String> {
     var pairs = Set(Self.next)
     var targets: [String] = []
@@ -181,8 +180,7 @@ import Testing
     #expect(try path("2.2.1", "2.2.2") == nil, "a release that never was")
   }
 
-  /// This upgrade path is longer than the shortest one. It skips 1.13.0 to 1.13.8, and DC/OS's
-  /// tables allow each of its steps.
+  /// The path skips 1.13.0 to 1.13.8.
   @Test func longerPathThatSkipsProblematicReleasesIsDocumentedAtEveryStep() {
     let path = [
       DCOSVersion(1, 11, 2), DCOSVersion(1, 11, 4), DCOSVersion(1, 11, 13), DCOSVersion(1, 12, 5),

@@ -9,7 +9,7 @@ import Testing
   private static let expired = ForgeError(.timeout, "nobody knows why")
   private let clock = SystemClock()
 
-  /// Returns the error that `withDeadline` throws when its work throws `error` on cancellation.
+  /// Returns what `withDeadline` throws when its work throws `error` on cancellation.
   private func outcome(ofWorkEndingWith error: ForgeError) async -> ForgeError? {
     do throws(ForgeError) {
       let clock = clock

@@ -3,16 +3,15 @@ import Testing
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct PollTests {
   private static let cause = ForgeError(.timeout, "clock not synchronized")
 
-  /// Polls for 2 seconds with a check that never succeeds, and returns the error and the elapsed
-  /// time.
+  /// Polls for 2 seconds with a check that never succeeds.
   private func wait(
     every interval: PollInterval, secondCheckHangs: Bool = false
   ) throws -> (error: ForgeError?, took: Duration) {

@@ -5,15 +5,14 @@ import Foundation
 import Testing
 
 @testable import ForgeEngine
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// Tests the estimate of a run's duration from earlier runs.
+/// Tests of the estimate of a run's duration from earlier runs.
 @Suite(.limited(.cpu)) struct RunEstimateTests {
-  /// This many simulated runs are tested, each with its own random seed. Set `DCOSFORGE_SEEDS` to
-  /// test more. Fewer than ten runs are too few to measure a share of 80%.
+  /// The number of simulated runs. Fewer than ten are too few to measure a share of 80%.
   private static let count = UInt64(max(10, TestSize.seeds(default: 10)))
 
   private func up(_ seed: UInt64) throws -> RunReport {

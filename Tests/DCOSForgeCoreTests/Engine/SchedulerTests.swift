@@ -79,8 +79,7 @@ import Testing
     #expect(run.start().isEmpty)
   }
 
-  /// A VM starts booting in its `machine` step, so it counts toward the limit on concurrent node
-  /// preparations even before its `reachable` step starts.
+  /// A VM starts booting in its `machine` step, before its `reachable` step starts.
   @Test func nodeOccupiesAConcurrencySlotFromVMCreationUntilItIsReachable() {
     let nodes = (1...3).map { Samples.name("n\($0)") }
     let plan = Plan(
@@ -107,20 +106,5 @@ import Testing
     limits.preparations = 1
     var run = Scheduler(plan: plan, limits: limits)
     #expect(advance(&run, plan) == [steps[0].id, steps[2].id])
-  }
-}
-
-@Suite(.limited(.cpu)) struct RetryPolicyTests {
-  @Test func retryDelaysGrowExponentiallyWithDeterministicJitter() {
-    let policy = StepKind.prerequisites.row.retry
-    let step = StepID(.prerequisites, Samples.name("lxb001"))
-    let delays = (1...4).map { policy.delay(after: $0, of: step, seed: 7) }
-    #expect(delays == (1...4).map { policy.delay(after: $0, of: step, seed: 7) })
-    for (attempt, delay) in delays.enumerated() {
-      let full = Duration.seconds(3 << attempt)
-      #expect(delay >= full / 2 && delay <= full)
-    }
-    let other = StepID(.prerequisites, Samples.name("lxb002"))
-    #expect(policy.delay(after: 1, of: other, seed: 7) != delays[0])
   }
 }

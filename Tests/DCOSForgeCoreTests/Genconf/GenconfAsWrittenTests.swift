@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests DC/OS configurations with the variations and mistakes that come from writing them by hand.
+/// Tests of DC/OS configurations with the variations and mistakes of writing them by hand.
 @Suite(.limited(.cpu)) struct GenconfAsWrittenTests {
   private func findings(
     _ changes: [(String, String?)], _ version: String = "1.13.9", script: String = "#!/bin/sh\n",

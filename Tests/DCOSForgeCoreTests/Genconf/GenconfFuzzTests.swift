@@ -7,9 +7,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Checks that the evaluator of DC/OS's `config.yaml` handles randomly mutated files quickly and
-/// explains every rejection. `DCOSFORGE_FUZZ` sets the number of inputs. The sequence of inputs is
-/// the same in every run of a build.
+/// Tests that the evaluator handles a mutated `config.yaml` quickly and explains every rejection.
+/// `DCOSFORGE_FUZZ` sets the number of inputs, which are the same in every run of a build.
 @Suite(.limited(.cpu)) struct GenconfFuzzTests {
   private static let count = TestSize.fuzzInputs(default: 300)
 
@@ -17,7 +16,7 @@ import Testing
     DCOSVersion(1, 11, 2), DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 9), DCOSVersion(2, 2, 1),
   ]
 
-  /// These fragments have a special meaning in YAML, JSON or DC/OS.
+  /// Fragments with a special meaning in YAML, JSON or DC/OS.
   private static let tokens =
     [
       "\n", ": ", "- ", "  ", "\t", "#", "'", "\"", "|\n", ">-\n", "{", "}", "[", "]", ",", "&a ",
@@ -47,7 +46,6 @@ import Testing
     return bytes
   }
 
-  /// Each value is very long: a number in one of YAML's notations, or a list.
   @Test(arguments: [
     String(repeating: "9", count: 300_000), "0x" + String(repeating: "f", count: 300_000),
     "0b1" + String(repeating: "0", count: 300_000), "1" + String(repeating: ":59", count: 100_000),

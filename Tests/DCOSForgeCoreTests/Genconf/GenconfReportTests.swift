@@ -6,8 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests the wording and position of findings for problems that occurred in published DC/OS
-/// configurations.
+/// Tests of the wording and position of findings for problems from published configurations.
 @Suite(.limited(.cpu)) struct GenconfReportTests {
   private static let directory = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .appendingPathComponent("Reports")
@@ -95,7 +94,6 @@ import Testing
     #expect(findings.map { "\($0.position?.line ?? 0) \($0.parameter)" } == wanted, "\(findings)")
   }
 
-  /// Parameters that are filled in from the cluster file must not shift the reported line numbers.
   @Test func configErrorsGiveLinesOfTheOperatorsFileNotOfTheCopyWithAddedParameters() {
     let text = "use_proxy: 'true'\nresolvers: [10.1.1.1]\nresolvers:\n- 10.1.1.1\n- 172.17.0.2\n"
     let evaluated = EvaluatedGenconf(

@@ -5,8 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests dcosforge's own findings for configurations that DC/OS accepts but that cause problems
-/// later.
+/// Tests of the findings for configurations that DC/OS accepts but that cause problems later.
 @Suite(.limited(.cpu)) struct GenconfReviewTests {
   private func found(_ evaluated: GenconfEvaluation) -> [String] {
     evaluated.findings.filter { $0.source == .dcosforge }.map { "\($0.id) \($0.parameter)" }
@@ -177,8 +176,7 @@ import Testing
     #expect(evaluated.findings.first?.position?.line == 9)
   }
 
-  /// Four times as many keys must take less than eight times as long, which rules out a quadratic
-  /// algorithm.
+  /// Four times the keys must take less than eight times as long, which rules out quadratic time.
   @Test func findingsForManyUnknownKeysAreCappedAndTheRestCounted() {
     var times: [Double] = []
     for count in TestSize.isLarge ? [10_000, 40_000] : [1000] {
@@ -236,8 +234,7 @@ import Testing
     #expect(planned("dcos_ucr_default_bridge_subnet", "10.1.2.0/24") == [])
   }
 
-  /// Returns the `network-overlap` findings for an imported cluster whose first agent has
-  /// `address`.
+  /// Returns the `network-overlap` findings for an import whose first agent has `address`.
   private func imported(
     _ address: String, _ version: String, from installed: String? = nil, adding line: String = ""
   ) throws -> [String] {

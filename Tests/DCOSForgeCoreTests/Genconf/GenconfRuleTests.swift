@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests each of DC/OS's validation rules with a valid value and a barely invalid one.
+/// Tests of each of DC/OS's validation rules with a valid value and a barely invalid one.
 @Suite(.limited(.cpu)) struct GenconfRuleTests {
   struct Rule: Sendable, CustomTestStringConvertible {
     var name: String

@@ -6,8 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Compares dcosforge's verdicts on DC/OS configurations with those recorded from the real
-/// configuration code of each DC/OS release.
+/// Tests against the verdicts recorded from the real configuration code of each DC/OS release.
 @Suite(.limited(.cpu)) struct GenconfSampleTests {
   struct RecordedVerdict: Decodable {
     var versions: [String]
@@ -35,9 +34,8 @@ import Testing
     return try JSONDecoder().decode(Sample.self, from: data).cases
   }
 
-  /// Returns one line for each DC/OS configuration that dcosforge judges differently from the
-  /// recorded verdict of a real DC/OS release. With `edges`, only the first and last release of
-  /// each group with the same verdict are evaluated.
+  /// Returns one line for each configuration that dcosforge judges differently from DC/OS. With
+  /// `edges`, only the first and last release with the same verdict are evaluated.
   static func differences(_ cases: [Case], edges: Bool = false) -> [String] {
     var evaluators: [String: GenconfEvaluator] = [:]
     return cases.flatMap { sample in

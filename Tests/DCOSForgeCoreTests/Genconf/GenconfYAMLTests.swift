@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Checks that dcosforge parses YAML 1.1 and JSON the way DC/OS's Python code does.
+/// Tests that YAML 1.1 and JSON are parsed as DC/OS's Python code parses them.
 @Suite(.limited(.cpu)) struct GenconfYAMLTests {
   private func value(_ text: String, _ version: String = "1.11.2") -> PythonValue? {
     let loaded = try? PythonYAML.load(

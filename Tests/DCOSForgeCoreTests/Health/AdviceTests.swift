@@ -6,13 +6,13 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// Checks that the commands suggested for known faults can be run exactly as printed.
+/// Tests that the commands advised for known faults can be run exactly as printed.
 @Suite(.limited(.cpu)) struct AdviceTests {
   private static let commands = Set(
     KnownFaults.all.flatMap { fault -> [String] in

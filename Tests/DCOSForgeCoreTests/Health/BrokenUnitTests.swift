@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
@@ -8,16 +7,17 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeRehearsal
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Takes down each unit of each role in each version of DC/OS, and follows `diagnose`'s advice.
+/// Tests that take down each unit of each role and DC/OS version, and follow `diagnose`'s advice.
 @Suite(.limited(.cpu)) struct BrokenUnitTests {
   enum Break: CaseIterable {
     case stopped, failing
-    /// The unit is stopped, and then the node's other units are restarted.
+    /// A stop of the unit, followed by a restart of the node's other units.
     case stoppedBeforeRestart
     case failingAcrossReboot
 
@@ -123,6 +123,33 @@ import Testing
         HealthCause(node: node.node, component: $0.component)
       }
     }
+  }
+
+  @Test func aLastingFaultIsNamedAtTheFirstFailureOnANodeThatHasJustBooted() throws {
+    let user = Operator(try #require(Self.clusters.last))
+    let agent = user.spec.nodes(.agent)[0].name
+    let unit = "dcos-mesos-slave.service"
+    user.cluster.reboot(agent)
+    try user.wait(seconds: 100)
+    user.cluster.takeDown(unit, on: agent, as: .broken)
+    let health = try user.diagnose().health
+    let node = try #require(health.nodes.first { $0.node == agent })
+    try #require(health.startup(of: .mesosAgent, on: agent) == .dependency)
+    let lines = [
+      (1, "Starting \(unit)..."), (1, "Started \(unit)."),
+      (7, "Failed to perform recovery: Configuration change not permitted under 'additive' policy"),
+      (1, "\(unit): Main process exited, code=exited, status=1/FAILURE"),
+      (1, "\(unit): Failed with result 'exit-code'."),
+    ]
+    let stop = [(1, "Stopping \(unit)..."), (1, "Stopped \(unit).")]
+    let entries = (stop + lines).enumerated().map {
+      LogEntry(node: agent, microseconds: Int64($0) * 100_000, unit: unit, pid: $1.0, message: $1.1)
+    }
+    let journal = UnitJournal(entries, now: 1)
+    try #require(journal.isFirstFailure)
+    let finding = UnitFinding(
+      try #require(node[.mesosAgent]), of: node, in: health, journal: journal)
+    #expect(finding.hasOwnError && finding.fault(refining: nil)?.id == "agent-incompatible")
   }
 
   @Test func aMastersFailedTimerHidesNothingOnAnAgent() throws {

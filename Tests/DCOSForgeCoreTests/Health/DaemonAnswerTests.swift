@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
@@ -8,13 +7,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRedaction
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Tests how health checks interpret codes and messages from the Exhibitor, ZooKeeper and check
-/// runner of DC/OS 2.2.1.
+/// Tests of how health checks interpret DC/OS 2.2.1's Exhibitor, ZooKeeper and check runner.
 @Suite(.limited(.cpu)) struct DaemonAnswerTests {
   private static let unit = "dcos-exhibitor.service"
   private static let refused = ZooKeeperResponse.unreachable("connection refused")

@@ -16,8 +16,6 @@ import Testing
     #expect(health.nodes.allSatisfy { $0.state == .ok })
   }
 
-  /// The node's health report is cut off after each line in turn. Completed checks keep their
-  /// results, the rest are unknown, and none is reported as failed.
   @Test(arguments: ["lxzk02", "lxb001"])
   func slowNodesTruncatedHealthOutputLeavesItsRemainingChecksUnknown(
     _ name: String
@@ -50,7 +48,6 @@ import Testing
     #expect(last == (name == "lxzk02" ? 15 : 11))
   }
 
-  /// Each component fails in turn on one of three masters.
   @Test(arguments: [
     HealthProbe.Kind.exhibitor, .mesosMaster, .mesosDNS, .leaderName, .marathon, .jobs,
     .adminRouter, .cosmos,
@@ -120,8 +117,7 @@ import Testing
     #expect(sample.health.verdict == .degraded)
   }
 
-  /// When other Mesos masters are stopped, they are the root cause, not the elected master that
-  /// waits for them.
+  /// The stopped Mesos masters are the root cause, not the elected master that waits for them.
   @Test func clusterIsDownWhenElectedMasterHasNotRecoveredItsRegistry() {
     var sample = HealthSample()
     sample.answer("lxzk01", .mesosMaster) {

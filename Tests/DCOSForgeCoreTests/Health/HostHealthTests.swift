@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests the health checks of the VM and operating system beneath DC/OS by injecting each failure.
+/// Tests of the health checks of the VM and operating system beneath DC/OS.
 @Suite(.limited(.cpu)) struct HostHealthTests {
   private func part(
     _ health: ClusterHealth, _ node: String, _ component: HealthComponent
@@ -114,9 +114,8 @@ import Testing
     #expect(sample.health.firstCause?.description == "ssh on lxb002")
   }
 
-  /// If another node took a node's IP address, the node that took it is reported as the root cause.
-  /// If a host outside the cluster took it, the failure is reported on the address's rightful
-  /// owner.
+  /// A node that took the address is the root cause. If a host outside the cluster took it, the
+  /// failure is reported on the address's rightful owner.
   @Test func duplicateIPAddressIsDetectedAndItsOtherUserIsNamed() {
     var sample = HealthSample()
     sample.change("lxb002") { $0.addresses?.append(Samples.address("10.1.1.8")) }

@@ -5,11 +5,11 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// Tests which systemd journal lines identify a known fault.
+/// Tests of which journal lines identify a known fault.
 extension KnownFaultTests {
   static let journalInjections: [(id: String, plant: FaultInjection)] = [
     (
@@ -42,8 +42,7 @@ extension KnownFaultTests {
     ),
   ]
 
-  /// Pairs a line of a component's journal with the ID of the known fault that it indicates, or nil
-  /// if there is none.
+  /// A journal line and the ID of the known fault that it indicates, if any.
   struct JournalSample: Sendable {
     let id: String?
     let component: HealthComponent
@@ -60,8 +59,7 @@ extension KnownFaultTests {
     "W1225 20:53:36.469451 23733 zookeeper.cpp:124] zookeeper_init failed: Invalid argument ; "
     + "retrying in 1 second"
 
-  /// These lines were recorded from Mesos 1.11.0, OpenJDK and kmod, with the paths changed to those
-  /// of a node.
+  /// Lines recorded from Mesos 1.11.0, OpenJDK and kmod, with the paths of a node.
   private static let recordedLines: [JournalSample] = [
     .init("zookeeper-names", .mesosMaster, unresolvedZooKeeper),
     .init("zookeeper-names", .mesosAgent, unresolvedZooKeeper),
@@ -96,8 +94,7 @@ extension KnownFaultTests {
       "modprobe: FATAL: Module ip_vs_wlc not found in directory /lib/modules/6.1.0"),
   ]
 
-  /// These lines were built from the format strings in the upstream files that each known fault
-  /// cites as its source.
+  /// Lines built from the format strings in the upstream files that each known fault cites.
   private static let quotedLines: [JournalSample] = [
     .init("address-changed", .dnsForwarder, "ERROR: IP address was changed 10.1.1.9 -> 10.1.1.50"),
     .init(
@@ -110,8 +107,7 @@ extension KnownFaultTests {
         + "Marathon 1.10.0; use --accepted_resource_roles_default_behavior, instead."),
   ]
 
-  /// These lines come from services that start normally, but resemble a message that identifies a
-  /// known fault.
+  /// Lines of a normal start that resemble the message of a known fault.
   private static let healthyLines: [JournalSample] = [
     .init(nil, .dnsForwarder, "net.ipv6.conf.spartan.disable_ipv6 = 0"),
     .init(

@@ -8,14 +8,13 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
 extension KnownFaultTests {
-  /// Returns the rows of `messages.tsv`, each with a known fault's ID, the message's origin, and
-  /// the message.
+  /// Returns the rows of `messages.tsv`: a known fault's ID, the message's origin, and the message.
   static func messages() throws -> [[String]] {
     let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "messages.tsv")
     return try String(contentsOf: file, encoding: .utf8).split(separator: "\n")

@@ -2,11 +2,9 @@
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeSimulation
 @testable import ForgeTestSamples
+@testable import ForgeWorld
 
-/// Lists the known faults of DC/OS upgrades, each with a way to simulate it, such as the message
-/// that the affected program logs.
 extension KnownFaultTests {
   static let upgradeInjections: [(id: String, plant: FaultInjection)] = [
     (
@@ -76,8 +74,7 @@ extension KnownFaultTests {
     ("installation-not-served", setUp("Unable to fetch package mesos--1: HTTP Error 404")),
   ]
 
-  /// Returns, as a fault to inject, the error of a failed DC/OS installation whose setup journal
-  /// ends with `line`.
+  /// Returns the error of a failed installation whose setup journal ends with `line`.
   private static func setUp(_ line: String) -> FaultInjection {
     let text = InstallReport.text(
       .init(state: "failed", status: 1, dcos: "installing", roles: "slave", journal: line))

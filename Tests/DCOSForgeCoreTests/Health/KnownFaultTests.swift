@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -12,24 +11,23 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeSSH
-@testable import ForgeSimulation
 @testable import ForgeSteps
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Describes how a test injects a known fault.
+/// A way to inject a known fault.
 enum FaultInjection: Sendable {
-  /// Injects faults into a running simulated cluster, and optionally adds a line to a node's
-  /// journal.
+  /// Faults for a running simulated cluster, and optionally a line for a node's journal.
   case faults([Fault], journal: (unit: String, text: String)? = nil)
-  /// Acts on a node's domain in a running simulated cluster. The closure receives the domain's
-  /// UUID.
+  /// An action on a node's domain, which receives the domain's UUID.
   case domain(@Sendable (any Hypervisor, String) async throws -> Void)
-  /// Edits the observed health data directly, for faults that the simulation does not model.
+  /// An edit of the observed health data, for faults that the simulation does not model.
   case seen(@Sendable (inout HealthSample) -> Void)
-  /// Supplies the fault's error directly, as dcosforge would throw it on detecting the fault.
+  /// The error that dcosforge would throw on detecting the fault.
   case error(ForgeError)
 }
 
@@ -37,8 +35,8 @@ enum FaultInjection: Sendable {
   static let master = Samples.name("lxzk02")
   static let agent = Samples.name("lxb001")
 
-  /// Returns a fault that makes a node's script print `record` instead of its real output record of
-  /// that kind.
+  /// Returns a fault that makes a node's script print `record` instead of its real one of that
+  /// kind.
   private static func reports(
     _ node: NodeName, _ kind: String, _ record: some Encodable & Hashable
   ) -> Fault {
@@ -95,16 +93,14 @@ enum FaultInjection: Sendable {
     .error(ForgeError(.hypervisor, "cannot start the network", observed: message))
   }
 
-  /// Returns a fault that is injected as an error on the workstation, with the fault code `code`
-  /// and a `text` that also matches a different known fault.
+  /// Returns a local error whose `text` matches a different known fault than its `code` does.
   private static func local(_ category: ForgeError.Category, _ text: String, _ code: FaultCode)
     -> FaultInjection
   {
     .error(ForgeError(category, "failed", observed: text, code: code))
   }
 
-  /// This lists how the tests provoke each known fault. Together with the sample log messages in
-  /// `messages.tsv`, it must cover every known fault.
+  /// The ways to provoke known faults. Together with `messages.tsv`, they must cover every one.
   static let injections = generalInjections + journalInjections + upgradeInjections
 
   private static let generalInjections: [(id: String, plant: FaultInjection)] = [
@@ -457,7 +453,7 @@ enum FaultInjection: Sendable {
     return ForgeError(.step, "", observed: finding.line, code: finding.code)
   }
 
-  /// This is the error from a simulated `up` in which DC/OS's config generator rejects a parameter.
+  /// The error of an `up` in which DC/OS's configuration generator rejects a parameter.
   private static var generation: ForgeError {
     let cluster = SimulatedCluster(
       seed: 1, faults: [.generationRejected(parameter: "master_list", message: "Must be IPv4")])
@@ -490,8 +486,7 @@ enum FaultInjection: Sendable {
     #expect(found?.id == id)
   }
 
-  /// Returns the known fault that matches the root cause or, if there is no root cause, the first
-  /// component that is not OK.
+  /// Returns the known fault of the root cause, or else of the first component that is not OK.
   private static func recognised(in health: ClusterHealth) -> KnownFault? {
     let parts = health.nodes.flatMap(\.components)
     let cause = health.firstCause.flatMap { health[$0] }

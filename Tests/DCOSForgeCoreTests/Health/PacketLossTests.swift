@@ -6,10 +6,9 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests how the results of pings between the masters are interpreted.
+/// Tests of how pings between the masters are interpreted.
 @Suite(.limited(.io)) struct PacketLossTests {
-  /// Returns the output of `ping` for replies with the given sequence numbers from the master whose
-  /// address ends in `host`.
+  /// Returns `ping`'s output for these sequence numbers from the address that ends in `host`.
   static func replies(from host: Int, _ numbers: [Int]) -> String {
     numbers.map { "64 bytes from 10.1.1.\(host): icmp_seq=\($0) ttl=64 time=0.4 ms\n" }.joined()
   }
@@ -25,9 +24,8 @@ import Testing
     return sample
   }
 
-  /// Each argument lists the sequence numbers of a peer's ping replies. In order, the peer is
-  /// silent, is slow, starts late, replies twice, loses only four pings, and sends invalid sequence
-  /// numbers.
+  /// The arguments are the sequence numbers of replies. In order, the peer is silent, is slow,
+  /// starts late, replies twice, loses only four pings, and sends invalid numbers.
   @Test(arguments: [[], [1, 2], [40, 41], [2, 1, 1], [1, 6], [-9, 1, 1 << 62]])
   func harmlessPingPatternsAreNotReportedAsPacketLoss(_ numbers: [Int]) {
     let error = "From 10.1.1.49 icmp_seq=90 Destination Host Unreachable\n"

@@ -32,9 +32,8 @@ import Testing
     #expect(reason.hasPrefix("losing lxzk01 would leave \(store) without a majority (lxzk03: "))
   }
 
-  /// Returns the quorum guard's refusal to wipe the masters at the indices `going` and the nodes
-  /// `others`, or nil if it allows that. `standings` gives each master's status in the ZooKeeper
-  /// ensemble, in order.
+  /// Returns the refusal, if any, to wipe the masters at the indices `going` and the nodes
+  /// `others`.
   private func refusal(
     _ going: [Int], of standings: [Standing], also others: [String] = []
   ) -> ForgeError? {
@@ -108,8 +107,7 @@ import Testing
     }
   }
 
-  /// If any master sees a serving ZooKeeper server, an ensemble exists regardless of the VMs'
-  /// metadata.
+  /// A serving ZooKeeper server proves an ensemble, regardless of the VMs' metadata.
   @Test func ensembleCountsAsPossiblyServingIfAnyMasterSeesAServingZooKeeper() {
     let masters = Samples.spec.nodes(.master)
     func round(_ answer: ZooKeeperResponse) -> QuorumRound {

@@ -1,14 +1,14 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
 
-/// Checks that an inconclusive probe makes its service unknown rather than failed or healthy.
+/// Tests that an inconclusive probe makes its service unknown rather than failed or healthy.
 @Suite(.limited(.cpu)) struct UnknownCheckTests {
   private func waitLonger(_ sample: inout HealthSample) {
     sample.change("lxzk01") { $0.time = .init(began: 1500, ended: 31_500) }

@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeHealth
@@ -8,14 +7,14 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRedaction
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Checks the health verdict, the quorum guard and the advice against the true state of the
-/// simulated cluster.
+/// Tests of the health verdict, quorum guard and advice against the simulation's true state.
 @Suite(.limited(.cpu)) struct VerdictInvariantTests {
   private func expectNone(
     _ failures: [String], of count: Int, at location: SourceLocation = #_sourceLocation
@@ -27,7 +26,7 @@ import Testing
 
   // MARK: Verdicts
 
-  /// Describes what `status` gets wrong about `fault`, or returns nil if `status` is right.
+  /// Returns what `status` gets wrong about `fault`, if anything.
   private func statusMistake(_ fault: Fault, on site: SettledCluster) throws -> String? {
     let bench = site.copy([fault])
     try bench.idle(seconds: 120)
@@ -53,8 +52,7 @@ import Testing
     return isNamed ? nil : "\(fault): the port is not named: \(health.summary)"
   }
 
-  /// The ports come from `gen/dcos-config.yaml` in dcos/dcos and from the ports page of DC/OS's
-  /// documentation.
+  /// The ports come from dcos/dcos's `gen/dcos-config.yaml` and DC/OS's documentation on ports.
   @Test(arguments: ["1.11", "2.2"]) func statusReportsEveryBlockedPathThatDCOSNeeds(release: String)
     throws
   {
@@ -255,7 +253,7 @@ import Testing
   }
 }
 
-/// Provides a cluster that is installed once and has been running too long to count as starting.
+/// A cluster that is installed once and has run too long to count as starting.
 private struct SettledCluster {
   private static let oldest = Result { try SettledCluster(DCOSVersion(1, 11, 2)) }
   private static let newest = Result { try SettledCluster(DCOSVersion(2, 2, 1)) }

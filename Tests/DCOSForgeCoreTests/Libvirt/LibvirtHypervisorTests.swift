@@ -1,13 +1,11 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeLibvirt
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
@@ -15,9 +13,10 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Tests behavior that is specific to the libvirt back end and not covered by
-/// ``HypervisorContractTests``.
+/// Tests of the libvirt back end beyond ``HypervisorContractTests``.
 @Suite(.limited(.io)) struct LibvirtHypervisorTests {
   private func definition(_ world: HypervisorWorld) async throws -> DomainDefinition {
     try await world.createDomainPrerequisites()
@@ -118,7 +117,9 @@ import Testing
     let companion = VolumeDefinition(
       name: "a1-1.qcow2.partial", capacity: ByteCount(bytes: 0), format: .raw)
     try await hypervisor.createVolume(companion, in: pool)
-    await #expect(throws: ForgeError.self) { try await hypervisor.createVolume(disk, in: pool) }
+    await expectError(.hypervisor, "the volume already exists") {
+      try await hypervisor.createVolume(disk, in: pool)
+    }
     let contents = try await hypervisor.poolContents(uuid: world.pool().uuid)
     #expect(contents?.volumes == [disk.name])
     #expect(contents?.partialVolumes == [])
@@ -215,8 +216,7 @@ import Testing
     #expect(active.most > 1)
   }
 
-  /// Returns the domains that the hypervisor lists while another call hangs, or nil if listing them
-  /// fails.
+  /// Returns the domains listed while another call hangs, or nil if listing fails.
   private func domainsDuringHungCall(callLimit seconds: Int) async -> [DomainRecord]? {
     let hypervisor = LibvirtHypervisor(uri: "test:///default", callLimit: .seconds(seconds))
     let end = DispatchSemaphore(value: 0)
@@ -239,7 +239,6 @@ import Testing
   }
 }
 
-/// Counts the calls that are running and remembers the highest count.
 private final class ConcurrencyCounter: Sendable {
   private let counts = Locked((now: 0, most: 0))
 

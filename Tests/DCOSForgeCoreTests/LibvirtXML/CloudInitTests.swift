@@ -90,7 +90,7 @@ import Testing
   }
 
   @Test func seedFilesCannotBeCreatedForNodeWithoutHostKey() {
-    #expect(throws: ForgeError.self) {
+    expectError(.internalFault, "host key is missing") {
       try CloudInit(Samples.spec, keys: ClusterKeys(userPublicLine: "", hosts: [:]))
         .files(for: Samples.spec.nodes[0])
     }

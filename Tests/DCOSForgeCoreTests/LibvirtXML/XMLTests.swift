@@ -18,8 +18,7 @@ import Testing
     return domain
   }
 
-  /// Returns the sample domain's XML with a disk, a description and a CPU element that an operator
-  /// added by hand.
+  /// Returns the sample domain's XML with a disk, a description and a CPU added by hand.
   private func edited(cpu: String) -> String {
     let disk = "<disk><source file='/srv/mine.img'/><target dev='vdc'/></disk>"
     let xml = DomainXML.render(domain(), paths: paths).replacing(
@@ -195,8 +194,7 @@ import Testing
     #expect(read.hosts.map(\.name) == [Samples.name("ok")])
   }
 
-  /// An operator who has lost the state directory can recover the host key from the metadata, and
-  /// so knows which VM to trust.
+  /// The key tells an operator who has lost the state directory which VM to trust.
   @Test func domainMetadataContainsTheFullPublicHostKey() throws {
     let node = Samples.spec.nodes[1]
     let definition = blueprint.domain(node, on: HypervisorSpec(), usesKVM: false)

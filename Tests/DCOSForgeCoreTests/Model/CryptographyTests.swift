@@ -4,7 +4,7 @@ import Testing
 
 @testable import ForgeKeys
 
-/// Checks the libcrypto wrapper against published test vectors.
+/// Tests of the libcrypto wrapper against published test vectors.
 @Suite struct CryptographyTests {
   /// The vectors come from FIPS 180-2, appendix B, plus the digest of the empty message.
   @Test(arguments: [
@@ -54,7 +54,7 @@ import Testing
     var signature: String
   }
 
-  /// The vectors come from RFC 8032, section 7.1, tests 1 to 3.
+  /// The vectors of RFC 8032, section 7.1, tests 1 to 3.
   static let known = [
     KnownSignature(
       seed: "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60",

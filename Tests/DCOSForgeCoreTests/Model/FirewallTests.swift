@@ -2,7 +2,7 @@ import Testing
 
 @testable import ForgeModel
 
-/// The listings have the form of nft 1.0.6 and iptables 1.8.9.
+/// Tests with listings in the form of nft 1.0.6 and iptables 1.8.9.
 struct FirewallTests {
   private static func table(_ name: String, policy: String, rule: String = "") -> String {
     "table \(name) {\n\tchain FORWARD {\n\t\ttype filter hook forward priority filter; "

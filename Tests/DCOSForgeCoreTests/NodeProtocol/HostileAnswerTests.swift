@@ -5,14 +5,13 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// Checks that the parser of every node task handles malicious output quickly, returning a value or
-/// throwing a `ForgeError`. With `DCOSFORGE_TEST_LARGE`, oversized outputs grow to each task's
-/// output limit.
+/// Tests that every node task's parser quickly returns or throws a `ForgeError` on hostile output.
+/// With `DCOSFORGE_TEST_LARGE`, oversized outputs grow to each task's output limit.
 @Suite(.limited(.cpu)) struct HostileAnswerTests {
   @Test func everyTaskParserHandlesMaliciousOutputQuicklyWithoutCrashing() throws {
     let samples = try HostileNumberTests.samples()
@@ -41,8 +40,7 @@ import Testing
     }
   }
 
-  /// Unreadable objects, script records, error messages, container log lines and empty lines all
-  /// count toward the limit.
+  /// Unreadable objects, records, errors, container log lines and empty lines all count.
   @Test(arguments: ["{}", #"{"record":"journal","now":1}"#, "oops", "0 x", ""])
   func journalParserIgnoresEntriesBeyondItsLineLimitAndThrows(_ filler: String) throws {
     let entry = Array(SampleOutput.entry(1, #""x""#).utf8)
@@ -51,11 +49,10 @@ import Testing
     #expect(reading.feed(entry).count == 1)
     try reading.checkLineLimit()
     #expect(reading.feed(entry).isEmpty)
-    #expect(throws: ForgeError.self) { try reading.checkLineLimit() }
+    expectError(.step, "sent more than 50000 lines") { try reading.checkLineLimit() }
   }
 
-  /// These parsers read the output of programs such as `ss` and `systemctl`, which a node's script
-  /// embeds in a single JSON record.
+  /// A node's script embeds the output of programs such as `ss` in a single JSON record.
   @Test func parsersOfProgramOutputFromNodesIgnoreLinesBeyondTheLineLimit() {
     let readers: [(line: String, finds: (String) -> Bool)] = [
       ("tcp LISTEN 0 1 *:53 *:*", { !ListeningSocket.parse($0).isEmpty }),

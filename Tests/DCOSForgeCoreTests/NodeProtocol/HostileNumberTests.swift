@@ -2,22 +2,21 @@ import ForgeSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Replaces the numbers in a healthy node's output with extreme or invalid values. No value may
-/// crash the process, and an invalid value may only invalidate its own measurement.
-/// `DCOSFORGE_FUZZ` sets the number of outputs. The sequence of outputs is the same in every run of
-/// a build.
+/// Tests that replace the numbers in a healthy node's output with extreme or invalid values. None
+/// may crash the process, and an invalid one may invalidate only its own measurement.
+/// `DCOSFORGE_FUZZ` sets the number of outputs, which are the same in every run of a build.
 @Suite(.limited(.cpu)) struct HostileNumberTests {
   private typealias Cluster = SmallDCOS
 
@@ -42,8 +41,7 @@ import Testing
 
   // MARK: Sample outputs
 
-  /// Returns the output of every task on a simulated cluster, plus handwritten outputs with records
-  /// that the simulation does not print.
+  /// Returns every task's simulated output, plus handwritten records that the simulation lacks.
   static func samples() throws -> [Sample] {
     let cluster = SimulatedCluster(seed: 8)
     return try Simulation.run(on: cluster) { cluster in
@@ -208,8 +206,7 @@ import Testing
 
   // MARK: Parsing and rendering
 
-  /// Parses `result` the way the operation that runs `task` does, and returns the text that would
-  /// reach the terminal.
+  /// Parses `result` as the task's operation does, and returns what would reach the terminal.
   static func shown(
     _ task: NodeTask, _ result: CommandResult, _ node: NodeSpec
   ) throws -> [String] {
@@ -287,7 +284,6 @@ import Testing
     return []
   }
 
-  /// Sanitizes the lines as dcosforge does before it prints them to a terminal.
   static func clean(_ lines: [String]) -> [String] { lines.map { TerminalText($0).content } }
 
   private static func plan(_ facts: FactsReport) -> [String] {
@@ -353,7 +349,6 @@ import Testing
 
   // MARK: Tests
 
-  /// Returns the error that parsing `output` throws, or nil if parsing succeeds.
   private func fault(_ sample: Sample, _ output: [UInt8]) -> (any Error)? {
     let result = CommandResult(
       status: .exited(0), standardOutput: String(decoding: output, as: UTF8.self))

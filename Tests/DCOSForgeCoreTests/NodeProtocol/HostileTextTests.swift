@@ -1,5 +1,5 @@
-import ForgeSimulation
 import ForgeSupport
+import ForgeWorld
 import Testing
 
 @testable import ForgeEngine
@@ -12,21 +12,20 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Inserts terminal control characters into a healthy node's output, and checks that none of them
-/// reaches the terminal in any output format. `DCOSFORGE_FUZZ` sets the number of outputs.
+/// Tests that control characters in a node's output reach the terminal in no output format.
+/// `DCOSFORGE_FUZZ` sets the number of outputs.
 @Suite(.limited(.cpu)) struct HostileTextTests {
-  /// This text contains color sequences, a single-character CSI, bidirectional overrides, and
-  /// control characters such as CR and BEL.
+  /// Color sequences, a single-character CSI, bidirectional overrides, CR, BEL, NUL and DEL.
   private static let controlCharacters =
     "\u{1B}[31m\u{1B}[5m\u{9B}31m\u{202E}\u{2066}\r\u{7}\0\u{7F}"
 
-  /// This is ``controlCharacters`` escaped for a JSON string.
+  /// ``controlCharacters`` escaped for a JSON string.
   private static let escaped =
     #"\u001b[31m\u001b[5m\u009b31m\u202e\u2066\r\u0007\u0000\u007f"#
-  /// This is ``controlCharacters`` escaped twice, for JSON that is embedded in a JSON string.
+  /// ``controlCharacters`` escaped twice, for JSON inside a JSON string.
   private static let nested = escaped.replacing("\\", with: #"\\"#)
 
-  /// Describes text to insert at a byte offset of a node's output.
+  /// Text to insert at a byte offset of a node's output.
   private struct Place {
     var offset: Int
     var text: String
@@ -119,7 +118,6 @@ import Testing
       + events.map { EventRecord($0).json.escaped } + boardLines(plan, events)
   }
 
-  /// Returns the lines that the terminal's live progress display shows after each event.
   private static func boardLines(_ plan: Plan, _ events: [Event]) -> [String] {
     var board = LiveBoard(Samples.spec, plan: plan)
     return events.flatMap { event in
@@ -134,12 +132,10 @@ import Testing
     }
   }
 
-  /// dcosforge emits these escape sequences itself, so they are allowed.
   private static let ownEscapeSequences = ["0", "1", "2", "31", "32", "33", "34", "35", "36", "96"]
     .map { "\u{1B}[\($0)m" }
 
-  /// Expects that `texts` contain no terminal control characters, and returns whether any character
-  /// was replaced or escaped.
+  /// Expects no control characters in `texts`, and returns whether any was replaced or escaped.
   private func check(_ texts: [String], _ what: String) -> Bool {
     for text in texts {
       let rest = Self.ownEscapeSequences.reduce(text) { $0.replacing($1, with: "") }

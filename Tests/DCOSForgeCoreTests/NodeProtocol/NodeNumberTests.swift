@@ -12,12 +12,12 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// Checks that an invalid number from a node invalidates only the measurement that it belongs to.
+/// Tests that an invalid number from a node invalidates only its own measurement.
 @Suite(.limited(.cpu)) struct NodeNumberTests {
   private static let node = Samples.spec.nodes(.master)[1]
 
-  /// Replaces the text `printed` with the invalid text `wild` in the second master's health script
-  /// output. Returns the resulting health of `component` on that master, or nil if it is OK.
+  /// Returns the health of `component` on the second master after `wild` replaces `printed` in its
+  /// health output, or nil if it is OK.
   private func part(
     _ component: HealthComponent, _ printed: String, instead wild: String
   ) throws -> ComponentHealth? {
@@ -99,8 +99,7 @@ import Testing
     #expect(entries.allSatisfy { NodeNumbers.EpochMicroseconds.range.contains($0.microseconds) })
   }
 
-  /// A broken last line does not count as unreadable if the output size limit cut it off, which
-  /// exit status 141 (SIGPIPE) indicates.
+  /// A last line that the size limit cut off does not count. Exit status 141 (SIGPIPE) shows that.
   @Test func unreadableLogLinesAreCounted() {
     func unreadable(_ text: String) -> Int {
       LogReport.entries(in: text, of: Self.node.name).reading.unreadable

@@ -4,8 +4,9 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-/// Tests the parser for the JSON records that all node scripts print.
+/// Tests of the parser for the JSON records that all node scripts print.
 @Suite(.limited(.io)) struct NodeScriptTests {
   private struct Value: Codable, Hashable { var value: String }
 
@@ -28,7 +29,9 @@ import Testing
     let line = NodeReport.line("v", Value(value: "x"))
     let torn = CommandResult(
       status: .exited(0), standardOutput: line, standardError: "a\nlast words\n")
-    #expect(throws: ForgeError.self) { try NodeReport(torn, of: "reading", on: "lxzk01") }
+    expectError(.step, "reading was interrupted") {
+      try NodeReport(torn, of: "reading", on: "lxzk01")
+    }
     let failed = CommandResult(
       status: .exited(3), standardOutput: line + NodeReport.end, standardError: "no space left\n")
     let error = try #require(throws: ForgeError.self) {

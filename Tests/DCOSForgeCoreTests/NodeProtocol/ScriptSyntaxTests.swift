@@ -3,14 +3,13 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
+@testable import ForgeWorld
 
-/// Checks the bash syntax of every complete script as a node receives it. `make lint` runs
-/// shellcheck on the source files. Set `DCOSFORGE_TEST_SCRIPTS` to a directory to save the scripts
-/// there and run them by hand.
+/// Tests of the bash syntax of every script as a node receives it. `make lint` runs shellcheck on
+/// the source files. Set `DCOSFORGE_TEST_SCRIPTS` to a directory to save the scripts there.
 @Suite(.limited(.io)) struct ScriptSyntaxTests {
   private static let maintenance: [(String, NodeTask)] = [
     (

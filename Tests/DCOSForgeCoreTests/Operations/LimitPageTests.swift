@@ -2,15 +2,15 @@ import ForgeSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeSSH
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
 
-/// This test compares the table of limits in docs/security.md with the values in the code.
+/// Tests that the table of limits in docs/security.md matches the code.
 @Suite(.limited(.cpu)) struct LimitPageTests {
   private static let page = ProjectTree.root + "/docs/security.md"
 

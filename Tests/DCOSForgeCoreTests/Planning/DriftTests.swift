@@ -7,14 +7,12 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// These tests cover drift: the configuration that is active on a node differs from the one that
-/// dcosforge recorded there.
+/// Tests of nodes whose active configuration differs from the one that dcosforge recorded.
 @Suite(.limited(.cpu)) struct DriftTests {
   private let wanted = Samples.wanted()
     .adding("resolvers:\n- 8.8.8.8\ncluster_docker_credentials:\n  auths: {hub: s3cret}")
 
-  /// Returns the desired configuration in the form that DC/OS stores on a node, with `old` replaced
-  /// by `new`.
+  /// Returns the desired configuration as DC/OS stores it, with `old` replaced by `new`.
   private func active(_ old: String = "old", _ new: String = "old") -> ActiveConfiguration {
     let config = """
       cluster_name: x

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// These tests cover how a plan treats a damaged or mismatched input file.
+/// Tests of how a plan treats a damaged or mismatched input file.
 @Suite(.limited(.cpu)) struct FileCheckTests {
   private static let damage = ForgeError(.configuration, "is truncated")
   private static let faults: [@Sendable (inout WantedCluster) -> Void] = [

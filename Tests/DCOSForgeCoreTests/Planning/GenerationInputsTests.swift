@@ -40,15 +40,12 @@ import Testing
     #expect(!inputs(config).changes(to: inputs(config.replacing("s3cret", with: "other"))).isEmpty)
   }
 
-  /// Returns the parameter lines that dcosforge records for `config` as inputs to DC/OS's
-  /// configuration generator, without the three header lines.
+  /// Returns the generator inputs recorded for `config`, without the three header lines.
   private func recorded(_ config: String) -> String {
     inputs(config).text.split(separator: "\n").dropFirst(3).joined(separator: "\n")
   }
 
-  /// Returns the names of the parameters whose values differ between `config` and `lines`. The
-  /// `lines` were recorded by an earlier dcosforge release, and are first converted to the current
-  /// format.
+  /// Returns the parameters that differ between `config` and an earlier release's `lines`.
   private func changes(from lines: String, to config: String) -> [String] {
     var wanted = Samples.wanted()
     wanted.genconf = wanted.genconf.with(config: Array(config.utf8))
@@ -72,8 +69,6 @@ import Testing
     #expect(changes(from: released, to: config.replacing("z", with: "w")) == ["list"])
   }
 
-  /// Nodes that an earlier dcosforge release installed must not appear to have a changed
-  /// configuration.
   @Test func configurationRecordedByAnEarlierReleaseIsNotMistakenForAChange() throws {
     let file = try String(
       contentsOfFile: ProjectTree.root + "/genconf/cluster.yaml", encoding: .utf8)

@@ -5,13 +5,12 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// These tests check that a VM is not powered off without `--force` while a file in its backing
-/// chain cannot be found. The running VM may have the last copy of that file.
+/// Tests that a VM is not powered off without `--force` while a file in its backing chain cannot be
+/// found. The running VM may have the last copy of that file.
 @Suite struct LastCopyTests {
   private static let stop = Request.Action.power(.stop, [Samples.name("lxb001")])
 
-  /// Returns a cluster in which the disk of the agent lxb001 has a backing file with the given
-  /// name.
+  /// Returns a cluster in which lxb001's disk has this backing file.
   private func observed(backing: String) throws -> ObservedCluster {
     var observed = Samples.complete()
     let directory = try #require(observed.only.poolContents?.path)
@@ -24,7 +23,7 @@ import Testing
 
   private var base: String { Blueprint(Samples.wanted()).baseVolume.name }
 
-  @Test func stopRefusesAndAdvisesBlockPullWhenTheBackingImageIsDeleted() throws {
+  @Test func stopRefusesAndAdvisesBlockPullWhenThePreparedLayerIsDeleted() throws {
     #expect(Samples.plan(Self.stop, on: try observed(backing: base)).refusals == [])
     let deleted = try observed(backing: "prepared-0123456789abcdef.qcow2")
     let refusal = try #require(Samples.plan(Self.stop, on: deleted).refusals.first)

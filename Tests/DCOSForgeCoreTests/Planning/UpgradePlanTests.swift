@@ -8,8 +8,7 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// These tests cover the plan for a changed DC/OS version or changed parameters on an installed
-/// cluster.
+/// Tests of the plan for a changed DC/OS version or changed parameters.
 @Suite(.limited(.cpu)) struct UpgradePlanTests {
   private func plan(
     _ wanted: WantedCluster, acceptsRisk: Bool = false, wiping: [NodeName] = [],
@@ -93,8 +92,7 @@ import Testing
     #expect(!plan(Samples.wanted(), observed: observed).refusals.isEmpty)
   }
 
-  /// This happens when someone has upgraded one node to a version that is neither the other nodes'
-  /// version nor the requested one.
+  /// Someone has upgraded one node to a version that is neither the others' nor the requested one.
   @Test func upgradeIsRefusedWhileNodesRunTwoDifferentOldVersions() {
     var between = Samples.spec
     var wanted = Samples.spec

@@ -7,8 +7,7 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// These tests check that a plan that erases an agent's disk lists the persistent volumes and tasks
-/// on that agent.
+/// Tests that a plan that erases an agent's disk lists its persistent volumes and tasks.
 @Suite struct VolumeLossTests {
   private static let agent = Samples.name("lxb001")
   private static let erasing: [Request.Action] = [

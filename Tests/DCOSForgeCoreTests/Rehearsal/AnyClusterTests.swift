@@ -8,18 +8,17 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests simulate clusters with random nodes, timeouts, parallelism and DC/OS version.
-/// `DCOSFORGE_SEEDS` sets the number of runs on several hypervisors, and a fifth as many run on a
-/// single hypervisor. `DCOSFORGE_CLUSTER` selects one seed and prints its run.
+/// Tests of clusters with random nodes, timeouts, parallelism and DC/OS version. `DCOSFORGE_SEEDS`
+/// sets the number of runs on several hypervisors, and a fifth as many run on a single hypervisor.
+/// `DCOSFORGE_CLUSTER` selects one seed and prints its run.
 @Suite(.limited(.cpu)) struct AnyClusterTests {
-  /// This many consecutive seeds share one cluster, so that a single fault-free `up` creates it for
-  /// all of them.
+  /// The number of consecutive seeds that share a cluster, so that one `up` creates it for all.
   private static let shared: UInt64 = 10
 
   private static let only =
@@ -104,15 +103,13 @@ import Testing
 }
 
 extension ClusterSpec {
-  /// This list has at least one DC/OS version for each way in which masters start and agents are
-  /// drained.
+  /// At least one DC/OS version for each way in which masters start and agents are drained.
   fileprivate static let releases = [
     DCOSVersion(1, 11, 2), DCOSVersion(1, 12, 4), DCOSVersion(1, 13, 3), DCOSVersion(2, 0, 5),
     DCOSVersion(2, 0, 6), DCOSVersion(2, 1, 0), DCOSVersion(2, 1, 1), DCOSVersion(2, 2, 1),
   ]
 
-  /// Returns the random cluster that `number` seeds. Where the cluster file format sets no upper
-  /// limit on a count, the count is at most ten.
+  /// Returns the random cluster for this seed. Counts without an upper limit are at most ten.
   fileprivate static func drawn(_ number: UInt64) -> ClusterSpec {
     var draw = SeededGenerator(seed: number, stream: "cluster")
     func one<Value>(of values: [Value], _ draw: inout SeededGenerator) -> Value {
@@ -145,7 +142,7 @@ extension ClusterSpec {
     return spec
   }
 
-  /// This is a one-line description of the cluster, for failure messages.
+  /// A one-line description for failure messages.
   fileprivate var shape: String {
     let roles = NodeRole.allCases.map { "\(nodes($0).count) \($0.rawValue)" }
     return "DC/OS \(dcos.version): \(roles.joined(separator: ", ")) "

@@ -6,23 +6,22 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
+@testable import ForgeWorld
 
-/// These tests enumerate sets of faults that can hit a run, and simulate each fault separately. The
-/// next `up` must succeed, and `destroy` must leave nothing behind. Each set is sampled unless
-/// `DCOSFORGE_EXHAUSTIVE` is set. The tests print how many cases they tried.
+/// Tests that simulate each fault that can hit a run. The next `up` must succeed, and `destroy`
+/// must leave nothing behind. Each set of faults is sampled unless `DCOSFORGE_EXHAUSTIVE` is set.
 @Suite(.limited(.cpu)) struct ExhaustiveTests {
-  /// This many cases are sampled from each set of faults unless `DCOSFORGE_EXHAUSTIVE` is set.
+  /// The number of cases sampled from each set of faults.
   private static let sample = min(5, TestSize.seeds(default: 1))
 
-  /// The cluster has a bootstrap node, three masters and one agent.
+  /// A cluster of a bootstrap node, three masters and one agent.
   private static let rehearsal: Rehearsal = {
     var spec = Samples.spec
     spec.nodes.removeAll { $0.name.description > "lxb001" && $0.role == .agent }
-    // The agent gets a different disk size, so the prepared disk image that `up` builds for it does
-    // not fit a master. Wiping a master therefore has to build another image.
+    // The agent gets a different disk size, so the prepared layer that `up` builds for it does not
+    // fit a master. Wiping a master therefore has to build another layer.
     spec.nodes[4].size.disk = .gibibytes(99)
     return Rehearsal(spec)
   }()
@@ -35,10 +34,8 @@ import Testing
   enum Subject: String, CaseIterable, Sendable {
     case up, wipe, repair, upgrade, destroy
 
-    /// Faults can be injected at journal records and node commands of these dcosforge commands,
-    /// because they have both.
+    /// The commands that have journal records and node commands at which to inject faults.
     static let journaled: [Self] = [.up, .wipe, .repair, .upgrade]
-    /// These commands create volumes.
     static let creatingVolumes: [Self] = [.up, .wipe]
 
     func scenario(
@@ -63,9 +60,8 @@ import Testing
       return scenario
     }
 
-    /// The fault-free run must have at least this many hypervisor calls, mutations, journal records
-    /// and awaits. Faults are injected at those points, so a drop would silently reduce the number
-    /// of test cases.
+    /// The least numbers of fault injection points in the fault-free run. A drop would silently
+    /// reduce the number of test cases.
     var minimumCounts: (calls: Int, changes: Int, records: Int, awaits: Int) {
       switch self {
       case .up: (200, 50, 40, 1800)
@@ -76,8 +72,7 @@ import Testing
       }
     }
 
-    /// This is the command's run without faults, which determines at how many points a fault can be
-    /// injected.
+    /// The run without faults, which determines the points at which a fault can be injected.
     var reference: SimulationDriver {
       var driver = ExhaustiveTests.driver(scenario())
       driver.runScenarioCommand()
@@ -155,8 +150,7 @@ import Testing
       (1...volumes).map { subject.scenario(faults: [.diskFull(atVolume: $0)]) })
   }
 
-  /// `up` and `wipe` both build a disk image with preinstalled software and unpack DC/OS packages
-  /// in advance, so the power cuts also hit those steps.
+  /// `up` and `wipe` both build a prepared layer and stage packages, so power cuts hit those too.
   @Test(arguments: Subject.creatingVolumes, ["lxzk01", "lxzk02", "lxb001"])
   func clusterRecoversAfterANodeLosesPowerAtAnyTime(subject: Subject, node: String) throws {
     let run = try #require(subject.reference.simulationRun.commandRuns.first)
@@ -229,8 +223,7 @@ import Testing
 }
 
 extension SimulationDriver {
-  /// Runs the scenario's command, brings the cluster up without faults, destroys it, and checks for
-  /// leftovers.
+  /// Runs the command, brings the cluster up without faults, destroys it, and checks for leftovers.
   fileprivate mutating func shortRun() {
     act()
     cluster.removeFaults()

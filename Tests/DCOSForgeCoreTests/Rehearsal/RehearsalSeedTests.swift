@@ -7,13 +7,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRehearsal
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These regression tests replay scenarios that have exposed invariant violations.
+/// Regression tests of scenarios that have exposed invariant violations.
 @Suite(.limited(.cpu)) struct RehearsalSeedTests {
   @Test func wipeOfAllNodesThatIsCanceledBeforeItsFirstStepChangesNothing() {
     let all = Samples.spec.nodes.map(\.name)
@@ -25,9 +25,8 @@ import Testing
     #expect(simulationRun.commandRuns[1].succeeded)
   }
 
-  /// The bootstrap node loses power in the second between a master's check of the served files and
-  /// the start of its installation. The simulated installation must then fail instead of continuing
-  /// without a configuration.
+  /// The power cut falls between a master's check of the served files and the start of its
+  /// installation, which must then fail instead of continuing without a configuration.
   @Test func upRecoversWhenTheBootstrapNodeLosesPowerAsAnInstallStarts() throws {
     let bootstrap = Samples.name("lxcm02")
     let masters = Samples.spec.nodes(.master).map(\.name)
@@ -74,8 +73,7 @@ import Testing
     }
   }
 
-  /// The first `up` must itself recover from a power cut that precedes its final health check. Only
-  /// a later power cut may leave work for the next `up`.
+  /// Only a power cut after the final health check may leave work for the next `up`.
   @Test func firstUpEndsHealthyDespiteAPowerCutBeforeItsFinalHealthCheck() {
     let run = Simulated.rehearsal.trial(
       Scenario(seed: 1, faults: [.powersOff(Samples.name("lxcm02"), at: .zero)]))
@@ -107,8 +105,7 @@ import Testing
     }
   }
 
-  /// Two of three masters fail to install in the first `up`. No ZooKeeper ensemble has ever formed,
-  /// so the check that protects the quorum must not block later runs from replacing them.
+  /// Two of three masters fail to install, so the quorum guard has no ensemble to protect.
   @Test func majorityOfMastersCanBeReplacedIfTheirEnsembleNeverFormed() {
     let wide = Rehearsal(Samples.cluster(masters: 3, agents: 3, publicAgents: 2))
 
@@ -128,8 +125,7 @@ import Testing
     }
   }
 
-  /// An agent is off when an upgrade starts. Even with only one step running at a time, the check
-  /// that precedes the upgrade must not run before the agent is started.
+  /// The order must hold even with only one step running at a time.
   @Test func preUpgradeCheckRunsAfterAPoweredOffAgentIsStarted() {
     var spec = Samples.cluster(masters: 3, agents: 3, publicAgents: 0)
     spec.name = "mm"
@@ -152,9 +148,8 @@ import Testing
     #expect(started.filter { $0 == .machine || $0 == .upgradeGate } == [.machine, .upgradeGate])
   }
 
-  /// A wipe that is killed after its last change to the cluster, but before it increments the
-  /// node's wipe counter, must not count as finished. Otherwise the next `up` would recreate a disk
-  /// that has already booted, with the old SSH host key.
+  /// A wipe killed after its last change, but before it advances the generation, is not finished.
+  /// Otherwise the next `up` would recreate a disk that has already booted, with the old host key.
   @Test(arguments: ["lxb002", "lxzk01"])
   func clusterRecoversFromAWipeThatIsKilledAfterAnyOfItsChanges(node: String) {
     var kills = 0

@@ -5,15 +5,14 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests run whole scenarios on the simulated cluster while all invariants are checked.
+/// Tests of whole scenarios on the simulated cluster, with all invariants checked.
 @Suite(.limited(.cpu)) struct RehearsalTests {
-  /// If a simulated run violates an invariant, the test prints the `dcosforge rehearse --seed`
-  /// command that reproduces it.
+  /// A failure prints the `dcosforge rehearse --seed` command that reproduces it.
   @Test func randomRunsKeepEveryInvariant() async throws {
     let count = TestSize.seeds(default: 12)
     let summary = await Simulated.rehearsal.simulate(seeds: 1...UInt64(count))
@@ -33,8 +32,7 @@ import Testing
     #expect(simulationRun.commandRuns.last?.changes == 0)
   }
 
-  /// The hash of a simulation's events must not depend on Swift's hash seeds, threads or the time
-  /// of day, so it is also compared with that of another process.
+  /// The events must not depend on Swift's hash seeds, threads or the time of day.
   @Test func sameSeedProducesTheSameSimulatedEventsInEveryProcess() async throws {
     let simulationRun = Simulated.rehearsal.simulate(seed: 4711)
     #expect(Simulated.rehearsal.simulate(seed: 4711).digest == simulationRun.digest)

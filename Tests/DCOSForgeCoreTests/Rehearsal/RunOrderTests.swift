@@ -6,13 +6,12 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests measure how good the plan's step order is. They compare simulated runs of `up` with
-/// their critical path, and with other orders of the same steps.
+/// Tests of the plan's step order against the critical path and other orders of the same steps.
 @Suite(.limited(.cpu)) struct RunOrderTests {
   private func up(_ spec: ClusterSpec, seed: UInt64) throws -> RunReport {
     var driver = SimulationDriver(Rehearsal(spec), Scenario(seed: seed))
@@ -50,10 +49,8 @@ import Testing
     #expect(path.text.contains("wait for a slot ("))
   }
 
-  /// This test compares the duration of `up` with that of random orders of the same steps. The
-  /// number of nodes that are set up at once is limited, as it is for emulated VMs. All other
-  /// parallelism limits have their defaults. With `DCOSFORGE_TEST_LARGE`, the test tries 200 step
-  /// orders for each cluster, and clusters of up to 200 nodes.
+  /// Only the number of nodes set up at once is restricted, as it is for emulated VMs. With
+  /// `DCOSFORGE_TEST_LARGE`, the test tries 200 orders for each cluster, and up to 200 nodes.
   @Test(
     arguments: TestSize.isLarge
       ? [(7, 2, 200), (50, 4, 200), (200, 16, 200)] : [(7, 2, 50), (20, 4, 10)])
@@ -73,9 +70,8 @@ import Testing
     #expect(report.elapsed <= best * 1.1, "\(report.elapsed), best \(best)")
   }
 
-  /// Without KVM, the hypervisor's processor count limits how many nodes are booted and set up at
-  /// once, and the bootstrap node goes first. Only generating DC/OS's configuration, serving it,
-  /// and booting masters from a preinstalled disk image may exceed that limit.
+  /// The bootstrap node goes first. Only generating DC/OS's configuration, serving it, and booting
+  /// masters from a prepared layer may exceed the limit.
   @Test func withoutKVMNoMoreNodesAreSetUpAtOnceThanTheHypervisorHasProcessors() throws {
     let host = HostFacts(
       name: "emulated", version: "", processors: 2, freeMemory: .gibibytes(128), offersKVM: false)

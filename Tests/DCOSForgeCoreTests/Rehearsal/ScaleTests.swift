@@ -6,14 +6,13 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests check that the cost of a run grows linearly, not quadratically, with the number of
-/// nodes.
+/// Tests that the cost of a run grows linearly with the number of nodes.
 @Suite(.limited(.cpu), .serialized) struct ScaleTests {
   @Test(arguments: [(false, 1), (true, 1), (false, 50)])
   func plannerProducesStepsForAClusterWithHundredsOfNodes(isInstalled: Bool, hosts: Int) {
@@ -23,8 +22,7 @@ import Testing
     #expect(steps >= minimum)
   }
 
-  /// Each listing is as long as the cluster is large, so steps must share listings instead of each
-  /// requesting its own.
+  /// Each listing is as long as the cluster is large, so steps must share listings.
   @Test func upListsDomainsAndVolumesFarLessOftenThanOncePerNode() throws {
     for count in TestSize.isLarge ? [50, 200] : [50] {
       let cluster = SimulatedCluster(

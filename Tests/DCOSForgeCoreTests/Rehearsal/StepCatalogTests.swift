@@ -4,7 +4,6 @@ import Testing
 
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
-@testable import ForgeSteps
 @testable import ForgeLibvirtXML
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -12,14 +11,14 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
+@testable import ForgeSteps
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests check the step catalog, which declares each kind of step and its dependencies, and
-/// that every plan follows the catalog.
+/// Tests of the step catalog, and that every plan follows it.
 @Suite(.limited(.cpu)) struct StepCatalogTests {
   @Test func catalogHasOneRowPerStepKindInStageOrder() {
     #expect(StepCatalog.rows.map(\.kind) == StepKind.allCases)
@@ -28,8 +27,7 @@ import Testing
     #expect(Set(stages) == Set(Stage.allCases))
   }
 
-  /// Listing each kind of step after those that it depends on rules out dependency cycles among one
-  /// node's steps, and among the cluster-wide steps.
+  /// The order rules out cycles among one node's steps, and among the cluster-wide steps.
   @Test func catalogListsEachStepKindAfterTheKindsThatItWaitsForOnTheSameNode() {
     for (index, row) in StepCatalog.rows.enumerated() {
       let earlier = Set(StepCatalog.rows[..<index].map(\.kind))
@@ -41,7 +39,6 @@ import Testing
 
   // MARK: plans
 
-  /// Returns true if the catalog entry `wait` allows `step` to wait for `other`.
   private func allows(
     _ wait: StepRow.Wait, _ step: StepID, _ other: StepID, _ roles: [NodeName: NodeRole],
     _ placement: Placement?
@@ -64,8 +61,7 @@ import Testing
     }
   }
 
-  /// Returns the dependencies and placements in `plan` that the catalog does not allow, and the
-  /// required dependencies that the plan lacks.
+  /// Returns the dependencies and placements that the catalog forbids, and missing dependencies.
   private func deviations(_ plan: Plan, _ spec: ClusterSpec) -> [String] {
     let roles = Dictionary(uniqueKeysWithValues: spec.nodes.map { ($0.name, $0.role) })
     return plan.steps.flatMap { step -> [String] in
@@ -101,7 +97,7 @@ import Testing
     }
   }
 
-  /// These plans cover many kinds of cluster, and each is paired with its cluster's specification.
+  /// Plans for many kinds of cluster.
   private var plans: [(spec: ClusterSpec, plan: Plan)] {
     var spec = Samples.spec
     spec.nodes[4].role = .publicAgent
@@ -197,9 +193,8 @@ import Testing
     ]
   }
 
-  /// These plans build disk images with the prerequisites preinstalled. Two images also wait for
-  /// the DC/OS packages, one in a first `up` and one in a wipe, and another is built on two
-  /// hypervisors.
+  /// Plans that build prepared layers. Two layers also wait for the DC/OS packages, one in a first
+  /// `up` and one in a wipe, and another is built on two hypervisors.
   private var layerPlans: [(spec: ClusterSpec, plan: Plan)] {
     let large = Samples.wanted().withInstaller(size: 900_000_000)
     let wipedNodes = ["lxcm02", "lxb001"].map(Samples.name)
@@ -218,8 +213,7 @@ import Testing
     ]
   }
 
-  /// This plan resumes replacing a node's system disk after the hypervisor has lost its pool and
-  /// network.
+  /// A plan that resumes replacing a system disk after the hypervisor lost its pool and network.
   private var reimagePlan: (spec: ClusterSpec, plan: Plan) {
     var observed = Samples.complete()
     observed.only.domains[4].metadata?.pending = [.reimage]
@@ -253,7 +247,7 @@ import Testing
     return Planner(Samples.wanted(), observed: observed).plan()
   }
 
-  /// This plan repairs a cluster in which two masters are being wiped and all VMs are off.
+  /// A plan that repairs a cluster in which two masters are being wiped and all VMs are off.
   private var rebuildPlan: (spec: ClusterSpec, plan: Plan) {
     var spec = Samples.spec
     spec.dcos.version = Samples.must(DCOSVersion("2.2.1"))
@@ -267,8 +261,7 @@ import Testing
     return (spec, Planner(wanted, observed: observed, Request(.repair())).plan())
   }
 
-  /// These plans cover snapshots, disks left after their VM was removed, `destroy`, `restore`, a
-  /// reboot and a failed resize.
+  /// Plans with snapshots, kept disks, `destroy`, `restore`, a reboot and a failed resize.
   private var removalPlans: [(spec: ClusterSpec, plan: Plan)] {
     let id = VolumeID("kept.qcow2", in: "pool", on: "")
     let kept = KeptDisk(
@@ -322,7 +315,7 @@ import Testing
     }
   }
 
-  /// These plans stop, resize, resume and repair a running cluster.
+  /// Plans that stop, resize, resume and repair a running cluster.
   private var dayTwoPlans: [(spec: ClusterSpec, plan: Plan)] {
     let complete = Samples.complete()
     var spec = Samples.spec
@@ -385,7 +378,7 @@ import Testing
     for plan in plans { #expect(deviations(plan, Samples.spec) == []) }
   }
 
-  /// A kind of step or a dependency that the step catalog declares but no plan uses is obsolete.
+  /// An entry that no plan uses is obsolete.
   @Test func everyStepKindAndDependencyInTheCatalogAppearsInSomePlan() {
     var kinds: Set<StepKind> = [.adopt]
     var unused = StepCatalog.rows.flatMap { row in
@@ -434,7 +427,7 @@ import Testing
     let agent = try #require(plan.steps.firstIndex { $0.id.kind == .installAgent })
     plan.steps[agent].requires.removeAll { $0.kind == .quorum }
     plan.steps[agent].requires.append(StepID(.pool))
-    plan.steps[0].id.node = Samples.name("lxb001")
+    plan.steps[0].action = .unplanned(StepID(plan.steps[0].id.kind, Samples.name("lxb001")))
     #expect(
       deviations(plan, Samples.spec).filter { $0.hasPrefix("install-agent lxb001") } == [
         "install-agent lxb001 waits for pool", "install-agent lxb001 does not wait for quorum",
@@ -489,8 +482,7 @@ import Testing
     #expect(plan.refusals.map(\.category) == [.refused])
   }
 
-  /// The bootstrap node is on the critical path: generating and serving the configuration depend on
-  /// it, and every installation depends on those steps.
+  /// Every installation waits for the bootstrap node to generate and serve the configuration.
   @Test func bootstrapNodeStepsComeFirstRegardlessOfClusterFileOrder() throws {
     var spec = Samples.spec
     spec.nodes.reverse()

@@ -1,23 +1,21 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that the output fields and options that scripts rely on in released versions
-/// still exist.
+/// Tests that the released output fields and options, on which scripts rely, still exist.
 @Suite(.limited(.io)) struct ReleasedInterfaceTests {
-  /// The JSON fields for a failed simulation seed appear only if an invariant is violated, so the
-  /// test fakes a violation instead of running a command.
+  /// The fields appear only if an invariant is violated, so the test fakes a violation.
   @Test func rehearseJSONReportsAViolatedInvariantUnderBothTheKeysLawAndInvariant() throws {
     var entry = SeedSummary.Entry(Simulated.rehearsal.simulate(seed: 3))
     entry.violation = "order"

@@ -1,7 +1,6 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeConfiguration
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -15,13 +14,14 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 /// A cluster that an earlier dcosforge release created, loaded into the simulation exactly as it
 /// was stored. Commits 96dbb5d and 52b4c04 created their clusters in the lab, and later releases in
@@ -74,7 +74,6 @@ private struct StoredCluster: Sendable {
     }.value
   }
 
-  /// Defines and starts the VMs with their stored names, UUIDs and metadata.
   private func makeMachines() throws {
     let record = record
     let cluster = cluster
@@ -221,8 +220,7 @@ private struct StoredCluster: Sendable {
     #expect(stored.volumes == volumes)
   }
 
-  /// The serial numbers must not change, because the guest identifies each disk by its serial
-  /// number.
+  /// The guest identifies each disk by its serial number, which must not change.
   @Test(arguments: Release.sinceFormat3)
   func redefinedDomainFromAnEarlierReleaseKeepsItsDataDisks(_ release: Release) throws {
     let stored = try StoredCluster(release)
@@ -288,8 +286,7 @@ private struct StoredCluster: Sendable {
     #expect(try stored.run { try await KeptDisks($0.spec, context: $1).list().disks } == [])
   }
 
-  /// The agent is removed from the cluster file, so only its domain shows that its volumes belong
-  /// to the cluster.
+  /// The agent is not in the cluster file, so only its domain ties its volumes to the cluster.
   @Test(arguments: Release.all)
   func destroyOfAClusterFromAnEarlierReleaseResumesAfterEveryKill(_ release: Release) throws {
     var stored = try StoredCluster(release)
@@ -307,8 +304,7 @@ private struct StoredCluster: Sendable {
     #expect(try await BackupArchive.read(release.url("backup.tar.gz").path).hasOverlay)
   }
 
-  /// Each pair is a `config.yaml` and the lines that commit 96dbb5d recorded for it as inputs to
-  /// DC/OS's configuration generator.
+  /// Each pair is a `config.yaml` and the generator inputs that commit 96dbb5d recorded for it.
   @Test(arguments: [
     ("rexray_config: {a: b}\n", "rexray_config {a: b}"),
     ("\"cluster_name\": x\n", "\"cluster_name\" x"),

@@ -13,8 +13,8 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSimulated
 
-/// These tests read the files that `import`, `adopt` and `backup` of earlier releases wrote for a
-/// mock DC/OS 2.1.3 cluster.
+/// Tests of the files that earlier releases' `import`, `adopt` and `backup` wrote for a mock DC/OS
+/// 2.1.3 cluster.
 @Suite(.limited(.cpu)) struct StoredImportTests {
   @Test(arguments: Release.importing)
   func stateDirectoryThatAnEarlierReleaseWroteDuringImportIsReadable(_ release: Release) throws {

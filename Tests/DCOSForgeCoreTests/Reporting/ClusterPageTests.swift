@@ -1,7 +1,6 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeModel
@@ -9,14 +8,14 @@ import Testing
 @testable import ForgeRedaction
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover the HTML page about a cluster. Untrusted text must never become markup, and
-/// secrets must not appear.
+/// Tests that the cluster's HTML page shows no secrets and never makes markup of untrusted text.
 @Suite(.limited(.cpu)) struct ClusterPageTests {
   private static let hostile =
     "</style></script><img src=x onerror=alert(1)> \" ' & \u{202E}password: hunter2"
@@ -34,7 +33,6 @@ import Testing
     ).document
   }
 
-  /// Returns the names of the HTML tags that occur in `page`.
   private static func elements(of page: String) -> Set<Substring> {
     Set(page.split(separator: "<").dropFirst().map { $0.prefix { $0.isLetter || $0 == "/" } })
   }
@@ -86,8 +84,7 @@ import Testing
     #expect(!page.contains("hunter2") && !page.contains("\u{202E}"))
   }
 
-  /// The policy keeps the browser from running or loading anything, whatever text the page
-  /// contains.
+  /// The policy keeps the browser from running or loading anything, whatever the page contains.
   @Test func contentSecurityPolicyAllowsOnlyThePagesOwnStylesheet() throws {
     let (run, diagnosis) = try Self.trial()
     let page = Self.page(diagnosis, run.events)

@@ -7,8 +7,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// These tests fuzz the cluster file reader. For any input, it must finish quickly and return
-/// either a cluster or an error with a source position.
+/// Tests that the cluster file reader quickly turns any input into a cluster or an error with a
+/// source position.
 @Suite(.limited(.cpu)) struct HostileInputTests {
   private func readsSafely(_ bytes: [UInt8], isShown: Bool = true) -> Bool {
     let reading = ClusterFileReader(environment: ["A": "x"])
@@ -19,7 +19,7 @@ import Testing
       ? reading.cluster == nil && !shown.isEmpty : reading.cluster != nil && reading.settings != nil
   }
 
-  /// These tokens are meaningful in YAML or in the cluster file.
+  /// Tokens that have a meaning in YAML or in the cluster file.
   private static let words: [String] =
     [
       "\n", "\n  ", "\n    ", "\r\n", " ", "\t", ": ", "- ", "? ", ", ", "[", "]", "{", "}", "#",
@@ -97,8 +97,7 @@ import Testing
     }
   }
 
-  /// The text that `${env:NAME}` references in a cluster file expand to counts toward one size
-  /// limit, whether they are in one value or in many.
+  /// The limit applies whether the `${env:NAME}` references are in one value or in many.
   @Test(arguments: [("cluster: '", ""), ("nodes:\n", "- names: '")])
   func environmentVariableExpansionsShareOneSizeLimit(_ head: String, _ item: String) {
     let reader = ClusterFileReader(environment: ["A": String(repeating: "x", count: 1000)])

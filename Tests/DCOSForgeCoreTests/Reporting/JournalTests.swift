@@ -24,8 +24,7 @@ import Testing
     #expect(journal.fault == nil)
   }
 
-  /// `/dev/null` accepts every write but cannot be synced, so an error shows that the journal tried
-  /// to sync.
+  /// `/dev/null` accepts writes but cannot be synced, so an error shows an attempt to sync.
   @Test func runJournalSyncsEveryRecordToDiskExceptProgressEvents() throws {
     let journal = Journal(
       try unsafe FileDescriptor.open("/dev/null", .writeOnly), path: "journal")

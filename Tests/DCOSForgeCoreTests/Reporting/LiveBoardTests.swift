@@ -1,21 +1,21 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover the status board that is redrawn on the terminal during a run.
+/// Tests of the status board that is redrawn on the terminal during a run.
 @Suite(.limited(.cpu)) struct LiveBoardTests {
-  /// Returns a progress display with rows for seven nodes and for the cluster as a whole. A step
-  /// has failed on the last master, and a step is running on the last agent.
+  /// Returns a board of seven nodes, with a failed step on the last master and a running step on
+  /// the last agent.
   private static func board(expected: Duration? = nil) throws -> LiveBoard {
     let plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
       try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()

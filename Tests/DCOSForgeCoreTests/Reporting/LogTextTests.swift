@@ -40,7 +40,7 @@ import Testing
     #expect(two.hasPrefix("\u{1B}[32mlxb1  \u{1B}[0m"))
   }
 
-  /// A log message must not be able to control the operator's terminal.
+  /// A log message must not be able to control the terminal.
   @Test func controlCharactersAreRemovedOrReplaced() {
     let hostile = "a\u{1B}[31mred\u{1B}]0;title\u{07}\rb\u{9B}2Jc\td\u{202E}e"
     let line = text().lines(entry(hostile, unit: "a\u{1B}[5m\u{202E}b.service"))[0].content

@@ -1,17 +1,16 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that the files in `docs/monitoring` use every metric that dcosforge exports,
-/// and no other.
+/// Tests that the files in `docs/monitoring` use exactly the metrics that dcosforge exports.
 @Suite(.limited(.cpu)) struct MonitoringFilesTests {
   private static let directory = ProjectTree.root + "/docs/monitoring/"
 

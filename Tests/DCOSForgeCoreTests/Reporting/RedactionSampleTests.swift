@@ -5,9 +5,8 @@ import Testing
 @testable import ForgeRedaction
 @testable import ForgeTestBasics
 
-/// These tests compare redacted output with the samples in `Goldens/redaction.txt`. In that file,
-/// input lines start with `- `, expected output lines start with `+ `, and an empty line separates
-/// two samples.
+/// Tests against the samples in `Goldens/redaction.txt`, where input lines start with `- `,
+/// expected lines start with `+ `, and an empty line separates two samples.
 @Suite(.limited(.cpu)) struct RedactionSampleTests {
   private static let path = ProjectTree.tests + "/Goldens/redaction.txt"
 

@@ -1,15 +1,14 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEvents
 @testable import ForgeKeys
 @testable import ForgeNodeProtocol
 @testable import ForgeRedaction
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
 
-/// These tests check that every known form of secret is redacted, and that other text is left
-/// unchanged.
+/// Tests that every known form of secret is redacted, and that other text is unchanged.
 @Suite(.limited(.cpu)) struct RedactionTests {
   @Test(
     arguments: Samples.secrets.indices,
@@ -71,8 +70,7 @@ import Testing
     }
   }
 
-  /// A log may start or end anywhere inside a key, and the key's lines may arrive as separate
-  /// entries or as one text.
+  /// A log may start or end anywhere in a key, whose lines may be separate entries or one text.
   @Test(arguments: ["", "  ", "2024-01-01T00:00:00 lxzk01 app[7]: ", "INFO  "])
   func anyRangeOfAPrivateKeysLinesIsRedacted(_ head: String) {
     let lines = Self.file.split(separator: "\n").map(String.init)
@@ -143,8 +141,7 @@ import Testing
 
   private func base64(_ bytes: [UInt8]) -> String { SampleBase64.text(bytes) }
 
-  /// In a journal, each line of a key is a separate entry, interleaved with the entries of other
-  /// units.
+  /// Each line of the key is a separate entry, interleaved with those of other units.
   @Test func privateKeySpreadOverSeveralJournalEntriesIsRedacted() {
     let lines = Self.file.split(separator: "\n").map(String.init)
     var redactor = LogRedactor(Redaction())
@@ -164,8 +161,7 @@ import Testing
     #expect(shown.map(\.message) == ["- --password\n", "", "[redacted]"])
   }
 
-  /// Several programs write to one journal, so the redactor must track each program's unfinished
-  /// secret separately.
+  /// The redactor must track each program's unfinished secret separately.
   @Test func interleavedPrivateKeysOfTwoProgramsAreBothRedacted() throws {
     let other = try KeyPair.generate(comment: "other").privateKeyFile.split(separator: "\n")
     let one = Self.file.split(separator: "\n")
@@ -186,7 +182,6 @@ import Testing
     }
   }
 
-  /// No input may crash the redactor, or make it add or remove a line.
   @Test func redactingRandomTextPreservesItsLineBreaks() {
     let parts =
       Samples.secrets.flatMap { $0.text.split(separator: " ").map(String.init) } + [

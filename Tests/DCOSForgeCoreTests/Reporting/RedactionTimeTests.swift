@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// These tests redact long, adversarial texts, because anyone may write to a log.
+/// Tests that redact long, adversarial texts, because anyone may write to a log.
 @Suite(.limited(.cpu)) struct RedactionTimeTests {
   @Test(arguments: RedactionWorstCases.all.indices)
   func secretIsRedactedWhenFollowedByLongTextDesignedToSlowTheScanner(

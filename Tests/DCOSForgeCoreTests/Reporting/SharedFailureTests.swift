@@ -1,21 +1,20 @@
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeConfiguration
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that a failure that is the same on many nodes is reported once, with the set
-/// of nodes.
+/// Tests that a failure that is the same on many nodes is reported once.
 @Suite(.limited(.cpu)) struct SharedFailureTests {
   private static let agents = ["lxb001", "lxb002", "lxb003"].map { Samples.name($0) }
 

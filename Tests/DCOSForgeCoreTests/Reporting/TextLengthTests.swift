@@ -2,10 +2,9 @@ import ForgeNodeProtocol
 import ForgeSupport
 import Testing
 
-/// These tests check that untrusted text is truncated to a bounded size, even if its characters
-/// consist of many Unicode scalars.
+/// Tests that untrusted text is cut to a bounded size, even if its characters have many scalars.
 @Suite struct TextLengthTests {
-  /// This is a single character that consists of 10,001 Unicode scalars.
+  /// A single character of 10,001 Unicode scalars.
   private static let long = "e" + String(repeating: "\u{301}", count: 10_000)
 
   @Test func characterWithThousandsOfScalarsIsTruncated() {

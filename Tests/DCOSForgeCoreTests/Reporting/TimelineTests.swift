@@ -1,13 +1,11 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
@@ -15,11 +13,11 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover reading runs back from the journal, skipping invalid lines, and showing where
-/// a run spent its time.
+/// Tests of reading runs back from the journal and showing where they spent their time.
 @Suite(.limited(.cpu)) struct TimelineTests {
-  /// Returns the report and the events of a fault-free `up`.
   private static func up() throws -> (report: RunReport, events: [Event]) {
     let log = EventLog()
     let report = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
@@ -99,12 +97,12 @@ import Testing
     #expect(HistoryText(dead).lines[1].hasSuffix("killed"))
     // Steps that were running at the time of the kill are listed too.
     #expect(try dead.run(1).records.contains { $0.outcome == .stopped })
-    #expect(throws: ForgeError.self) { try dead.run(2) }
-    #expect(throws: ForgeError.self) { try dead.run(0) }
-    #expect(throws: ForgeError.self) { try RunHistory([]).run(nil) }
+    expectError(.configuration, "the journal has runs 1 to 1") { try dead.run(2) }
+    expectError(.configuration, "the journal has runs 1 to 1") { try dead.run(0) }
+    expectError(.configuration, "no runs recorded yet") { try RunHistory([]).run(nil) }
   }
 
-  /// Step `a` takes 5 seconds, step `b` takes 2 seconds, and step `c` waits for both.
+  /// Three steps: `a` takes 5 seconds, `b` takes 2 seconds, and `c` waits for both.
   private static let three: [StepRecord] = {
     func step(_ name: String, _ after: [String] = []) -> PlannedStep {
       PlannedStep(

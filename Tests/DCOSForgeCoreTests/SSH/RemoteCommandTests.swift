@@ -19,14 +19,16 @@ import Testing
   }
 
   @Test func quotingRejectsANULByte() {
-    #expect(throws: ForgeError.self) { try ShellCommand.quoted("a\0b") }
-    #expect(throws: ForgeError.self) {
+    expectError(.internalFault, "a command argument contains a NUL character") {
+      try ShellCommand.quoted("a\0b")
+    }
+    expectError(.internalFault, "a script contains a NUL character") {
       try RemoteCommand.scriptRunner("a\0b", .loginShell, nonce: "n")
     }
   }
 
   @Test func commandTooLongForOneArgumentIsRejected() {
-    #expect(throws: ForgeError.self) {
+    expectError(.configuration, "a command line is too long for a node's shell") {
       try RemoteCommand.framed(String(repeating: "x", count: 130_000), nonce: "n")
     }
   }

@@ -11,8 +11,7 @@ import Testing
     node: Samples.name("n1"), address: Samples.address("10.1.1.1"), port: 22, user: "root",
     hostKey: [])
 
-  /// Running out of file descriptors is a problem on the workstation, so the error must not suggest
-  /// that the node is unreachable.
+  /// The error must not suggest that the node is unreachable.
   @Test(arguments: [EMFILE, ENFILE]) func runningOutOfFileDescriptorsIsReportedAsALocalError(
     _ code: Int32
   ) {

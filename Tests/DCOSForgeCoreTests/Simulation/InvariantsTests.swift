@@ -1,19 +1,19 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that each invariant of the simulation detects the violation it exists for.
+/// Tests that each invariant of the simulation detects its violation.
 @Suite(.limited(.cpu)) struct InvariantsTests {
   private static let secret = "SAMPLE PRIVATE KEY"
   private static let spec = Samples.spec
@@ -39,8 +39,7 @@ import Testing
     return (world: stage.cluster.state, knowledge: stage.invariants.knowledge)
   }
 
-  /// Returns a fresh copy of a fully installed simulated cluster, with the invariant checks
-  /// attached.
+  /// Returns a fresh copy of an installed cluster, with the invariants attached.
   private func complete() throws -> Stage {
     let (world, knowledge) = try Self.installed.get()
     let cluster = SimulatedCluster(beginningWith: world, seed: 1, faults: .none)
@@ -63,7 +62,6 @@ import Testing
     #expect(report.status == .success || Task.isCancelled)
   }
 
-  /// Runs `body`, and returns the invariant violation that it causes, or nil if there is none.
   private func violation(
     on stage: Stage, _ act: Invariants.Act = .up(changing: nil), isAgreed: Bool = true,
     _ body: @escaping @Sendable () async throws -> Void
@@ -119,8 +117,7 @@ import Testing
     #expect(text == "gate: the quorum gate opened without evidence")
   }
 
-  /// Returns the event that starts installing DC/OS on the first agent, with the installer that the
-  /// bootstrap node serves.
+  /// Returns the event that starts the first agent's installation with the served installer.
   private static func agentInstallation(_ world: SimulatedWorld) throws -> WorldEvent {
     let node = try #require(spec.nodes(.agent).first)
     let installer = SimulatedCluster.installer(of: blueprint.generation.inputs)

@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeDCOS
 @testable import ForgeEvents
@@ -9,21 +8,20 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that the invariants on a run's events, parallelism and timeouts detect the
-/// violations they exist for.
+/// Tests that the invariants on events, parallelism and timeouts detect their violations.
 @Suite(.limited(.cpu)) struct RunInvariantsTests {
   private static let secret = "SAMPLE PRIVATE KEY"
   private static let machine = StepID(.machine, Samples.name("lxb001"))
 
-  /// Emits each event at its time on a new simulated cluster, then runs `body`. Returns the
-  /// resulting violation, or nil if there is none.
+  /// Emits each event at its time, runs `body`, and returns the resulting violation, if any.
   private func violation(
     _ spec: ClusterSpec, _ act: Invariants.Act, _ events: [(Duration, Event.Kind)],
     _ body: @escaping @Sendable (SimulatedCluster, Invariants) async throws -> Void
@@ -188,8 +186,7 @@ import Testing
     }
   }
 
-  /// Runs `body`, and returns the message of the invariant violation that aborts it. Any other
-  /// outcome fails the test.
+  /// Returns the violation that aborts `body`. Any other outcome fails the test.
   private func violation(of body: () throws -> Void) throws -> String {
     let failure = try #require(throws: Simulation.Failure.self, performing: body)
     guard case .violation(let text) = failure.reason else { throw failure }

@@ -3,12 +3,12 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests drive the simulated DC/OS with node tasks directly, without a workflow. Node n1 is
-/// the bootstrap node, n2 to n4 are masters, and n5 is an agent.
+/// Tests that drive the simulated DC/OS with node tasks, without a workflow. Node n1 is the
+/// bootstrap node, n2 to n4 are masters, and n5 is an agent.
 @Suite(.limited(.cpu)) struct SimulatedDCOSTests {
   @Test func mastersFormAnEnsembleAndTheAgentRegisters() throws {
     for seed: UInt64 in 1...10 {

@@ -3,9 +3,9 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct SimulatedMachineTests {
   private let one = SmallWorld.node(1)

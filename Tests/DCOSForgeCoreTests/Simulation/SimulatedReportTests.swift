@@ -4,12 +4,11 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests feed the output of simulated nodes to the parsers that read the output of real
-/// nodes.
+/// Tests that feed the output of simulated nodes to the real parsers.
 @Suite(.limited(.cpu)) struct SimulatedReportTests {
   private typealias Cluster = SmallDCOS
 
@@ -53,8 +52,7 @@ import Testing
     return QuorumRound(readings)
   }
 
-  /// Feeds the masters' reports to the quorum check for at most `rounds` rounds. Returns the leader
-  /// once the check passes, or nil if it never does.
+  /// Returns the leader once the quorum check passes, or nil if it does not within `rounds`.
   private static func gate(
     _ cluster: SimulatedCluster, rounds: Int = 400
   ) async throws -> NodeName? {

@@ -1,9 +1,9 @@
 import Testing
 
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct SimulationTests {
   private actor Log {
@@ -11,8 +11,7 @@ import Testing
     func add(_ line: Int) { lines.append(line) }
   }
 
-  /// Runs seven tasks that each sleep three times, and returns the order in which they write to a
-  /// shared actor.
+  /// Returns the order in which seven tasks that each sleep three times write to a shared actor.
   private func interleaving(seed: UInt64) throws -> Simulation.Outcome<[Int]> {
     try Simulation.run(seed: seed) { cluster in
       let log = Log()
@@ -44,8 +43,7 @@ import Testing
     #expect(Set(traces).count > 15)
   }
 
-  /// Swift seeds its hashing per process, so only a second process can show that nothing depends on
-  /// hash order.
+  /// Swift seeds its hashing per process, so only a second one can expose a reliance on hash order.
   @Test func sameSeedProducesTheSameSimulationDigestInAnotherProcess() async throws {
     let digest = try SmallWorld.digest(seed: 1)
     // This hash of the simulation's events changes with the simulated behavior, with the calls that

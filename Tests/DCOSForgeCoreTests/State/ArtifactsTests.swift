@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// These tests cover fetching images and installers, and caching their checksums.
+/// Tests of fetching images and installers, and of caching their checksums.
 @Suite(.limited(.io)) struct ArtifactsTests {
   private func sum(_ text: String, in scratch: Scratch, _ artifacts: Artifacts) async throws
     -> SHA256Sum
@@ -40,7 +40,7 @@ import Testing
     let artifacts = Artifacts(cache: scratch.file("cache"))
     let path = scratch.file("fifo")
     #expect(unsafe mkfifo(path, 0o600) == 0)
-    await #expect(throws: ForgeError.self) {
+    await expectError(.configuration, "the node image is not a regular file") {
       _ = try await artifacts.fetch(ArtifactSource(path), as: .image)
     }
   }

@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeState
 @testable import ForgeTestBasics
 
-/// These tests cover the kernel file lock on a state directory.
+/// Tests of the kernel file lock on a state directory.
 @Suite(.limited(.io)) struct ClusterLockTests {
   private let clock = ContinuousSystemClock()
   private let holder = LockHolder(
@@ -74,8 +74,7 @@ import Testing
     }
   }
 
-  /// The description of the lock's holder is read from a file or a hypervisor that others can write
-  /// to, so it must not be able to control the terminal.
+  /// The description comes from a file or a hypervisor that others can write to.
   @Test func holderDescriptionContainsNoTerminalControlCharacters() {
     var hostile = holder
     hostile.user = "\u{1B}[2Jroot\n"
@@ -85,7 +84,6 @@ import Testing
   }
 }
 
-/// A system clock that counts calls to `sleep`.
 private struct CountingClock: ForgeClock {
   let base = ContinuousSystemClock()
   let sleeps = Locked(0)

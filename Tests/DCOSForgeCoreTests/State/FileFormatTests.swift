@@ -9,7 +9,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// These tests cover detecting the format of an image, installer or archive from its first bytes.
+/// Tests of detecting the format of an image, installer or archive from its first bytes.
 @Suite(.limited(.cpu)) struct FileFormatTests {
   struct WrongFormatCase: Sendable {
     var artifact: Artifact
@@ -27,7 +27,6 @@ import Testing
 
   private static func text(_ text: String) -> [UInt8] { Array(text.utf8) }
 
-  /// Returns `text` at the given offset, preceded by `fill` bytes and followed by one more byte.
   private static func text(_ text: String, at offset: Int, fill: UInt8 = 0) -> [UInt8] {
     [UInt8](repeating: fill, count: offset) + Array(text.utf8) + [1]
   }
@@ -113,8 +112,7 @@ import Testing
     }
   }
 
-  /// The test simulates an earlier download by placing a file in the cache under the name derived
-  /// from its URL.
+  /// A file in the cache, under the name derived from its URL, stands for an earlier download.
   @Test func downloadedHTMLPageIsRejectedAndRemovedFromTheCache() async throws {
     let scratch = try Scratch()
     let cache = scratch.file("cache")

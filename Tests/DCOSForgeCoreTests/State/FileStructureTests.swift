@@ -8,8 +8,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// These tests cover the checks of a file's internal structure, which go beyond detecting its
-/// format.
+/// Tests of the checks of a file's internal structure.
 @Suite(.limited(.io)) struct FileStructureTests {
   private let scratch: Scratch
 
@@ -24,8 +23,7 @@ import Testing
       .fetch(ArtifactSource(path), as: artifact)
   }
 
-  /// Returns a qcow2 image with five 1 KiB clusters: the header, the refcount table, the L1 table,
-  /// the L2 table and the data.
+  /// Returns a qcow2 image of five 1 KiB clusters: header, refcount table, L1, L2 and data.
   private static func image(_ changes: [Int: UInt8] = [:]) -> [UInt8] {
     var bytes = SampleFiles.qcow2 + [UInt8](repeating: 0, count: 5120 - 104)
     let fields: [Int: UInt8] = [23: 10, 39: 1, 46: 8, 54: 4, 59: 1, 2054: 12, 3078: 16]
@@ -131,8 +129,7 @@ import Testing
     }
   }
 
-  /// `docker export` writes a root file system instead of an image. Before Docker 1.10, `docker
-  /// save` wrote no manifest.
+  /// `docker export` writes a root file system. Before 1.10, `docker save` wrote no manifest.
   @Test(arguments: [
     (["nginx.conf": "{}"], false), (["repositories": "https://"], false),
     (["repositories": "{}"], true),

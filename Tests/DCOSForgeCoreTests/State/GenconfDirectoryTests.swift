@@ -6,7 +6,6 @@ import Testing
 @testable import ForgeState
 
 @Suite struct GenconfDirectoryTests {
-  /// An endless file must be rejected without being read to its end.
   @Test func readAcceptsAFileAtTheSizeLimitButRejectsAnEndlessOne() throws {
     let files = FileManager.default
     let directory = files.temporaryDirectory.path + "/genconf-\(UUID())"

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// These tests check the `genconf` directory that ships with dcosforge.
+/// Tests of the `genconf` directory that ships with dcosforge.
 @Suite(.limited(.cpu)) struct ShippedGenconfTests {
   static let directory = URL(fileURLWithPath: ProjectTree.root + "/genconf")
 

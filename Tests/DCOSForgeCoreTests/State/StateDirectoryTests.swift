@@ -10,8 +10,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// These tests cover how the state directory stores each node's host key and generation (its wipe
-/// counter).
+/// Tests of how the state directory stores each node's host key and generation.
 @Suite(.limited(.cpu)) struct StateDirectoryTests {
   private let spec = Samples.spec
   private var node: NodeName { spec.nodes[0].name }
@@ -20,7 +19,7 @@ import Testing
     try StateDirectory(root: scratch.path, cluster: spec.name)
   }
 
-  @Test func wipeChangesTheHostKeyAndWipeCounterOfOnlyTheWipedNode() throws {
+  @Test func wipeChangesTheHostKeyAndGenerationOfOnlyTheWipedNode() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -31,7 +30,7 @@ import Testing
     for other in spec.nodes.dropFirst() { #expect(before[other.name] == after[other.name]) }
   }
 
-  @Test func sameNamedClustersShareNodeWipeCountersOnlyIfTheyAreOnTheSameHypervisor() throws {
+  @Test func sameNamedClustersShareNodeGenerationsOnlyIfTheyAreOnTheSameHypervisor() throws {
     let scratch = try Scratch()
     func open(_ uri: String, host: String) throws -> StateDirectory {
       var spec = spec
@@ -69,18 +68,16 @@ import Testing
     #expect(try NumberedCopy.keep(path, unlessItIs: nil) == "\(directory).disk.~1~")
   }
 
-  /// The node's VM may have been created from another state directory. The node's next generation
-  /// (its wipe counter) must still be higher than that VM's.
-  @Test func wipeAdvancesANodesWipeCounterPastThatOfItsExistingVM() throws {
+  /// The VM may have been created from another state directory.
+  @Test func wipeAdvancesANodesGenerationPastThatOfItsExistingVM() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     try directory.advanceGenerations(past: [node: 6])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 7)
   }
 
-  /// `adopt` writes the file with the node's generation (its wipe counter) last, as a wipe does
-  /// when it renews the host key.
-  @Test func adoptWritesANodesHostKeyBeforeItsWipeCounter() throws {
+  /// `adopt` writes the generation last, as a wipe does when it renews the host key.
+  @Test func adoptWritesANodesHostKeyBeforeItsGeneration() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let pair = try KeyPair.generate(comment: "lxcm02")
@@ -88,7 +85,9 @@ import Testing
     let obstacle = "\(directory.path)/hosts/\(node)-3"
     try FileManager.default.createDirectory(
       atPath: obstacle + "/x", withIntermediateDirectories: true)
-    #expect(throws: ForgeError.self) { try directory.adopt(pair, of: node, generation: 3) }
+    expectError(.configuration, "a private file cannot be written") {
+      try directory.adopt(pair, of: node, generation: 3)
+    }
     #expect(try directory.keys(for: spec).all.hosts == before)
     try FileManager.default.removeItem(atPath: obstacle)
     try directory.adopt(pair, of: node, generation: 3)
@@ -137,7 +136,7 @@ import Testing
     #expect(error?.next.first?.command?.description == "chmod 700 \(path)")
     #expect(unsafe chmod(path, 0o700) == 0)
     #expect(unsafe rename(path, path + "-real") == 0 && symlink(path + "-real", path) == 0)
-    #expect(throws: ForgeError.self) { try directory(scratch) }
+    expectError(.configuration, "a private directory cannot be used") { try directory(scratch) }
   }
 
   /// Anyone who can write to a parent directory can replace the state directory. In a sticky
@@ -161,14 +160,16 @@ import Testing
     let keys = try directory(scratch).readKeys(for: spec).all
     #expect(keys.hosts.count == spec.nodes.count)
     #expect(try FileManager.default.subpathsOfDirectory(atPath: scratch.path) == [])
-    #expect(throws: ForgeError.self) { try StateDirectory(root: "", cluster: spec.name) }
+    expectError(.configuration, "the state directory path is empty") {
+      try StateDirectory(root: "", cluster: spec.name)
+    }
   }
 
   @Test(arguments: [
     "", "\n", "1e3\n", "-5\n", "+5\n", "05", "0", " 5", "5\n\n", "5 6", "9223372036854775807\n",
     "٣",
   ])
-  func corruptWipeCounterFileAffectsOnlyItsOwnNode(_ text: String) throws {
+  func corruptGenerationFileAffectsOnlyItsOwnNode(_ text: String) throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -180,12 +181,14 @@ import Testing
       #expect(keys.faults[node]?.advice.hasSuffix("dcosforge adopt") == true)
       #expect(keys.hosts == before.filter { $0.key != node })
     }
-    #expect(throws: ForgeError.self) { try directory.advanceGenerations(past: [node: 1]) }
+    expectError(.configuration, "a file in the state directory is corrupt") {
+      try directory.advanceGenerations(past: [node: 1])
+    }
     try directory.removeCorruptFiles(of: spec.nodes)
     #expect(try directory.keys(for: spec).all.hosts == before)
   }
 
-  @Test func wipeIsRefusedWhenANodesWipeCounterIsAtItsMaximum() throws {
+  @Test func wipeIsRefusedWhenANodesGenerationIsAtItsMaximum() throws {
     let scratch = try Scratch()
     let error = #expect(throws: ForgeError.self) {
       try directory(scratch).advanceGenerations(past: [node: VMMetadata.generations.upperBound])
@@ -194,8 +197,10 @@ import Testing
   }
 
   @Test func defaultStateDirectoryRequiresTheHomeOrStateDirEnvironmentVariable() throws {
-    #expect(throws: ForgeError.self) { try StateDirectory.defaultRoot(environment: [:]) }
-    #expect(throws: ForgeError.self) {
+    expectError(.configuration, "cannot determine the state directory") {
+      try StateDirectory.defaultRoot(environment: [:])
+    }
+    expectError(.configuration, "cannot determine the state directory") {
       try StateDirectory.defaultRoot(environment: ["HOME": "", "DCOSFORGE_STATE_DIR": ""])
     }
     #expect(
@@ -206,22 +211,24 @@ import Testing
         == "/s")
   }
 
-  /// The node's old generation (its wipe counter) must stay valid until the new host key is on
-  /// disk. A directory at the key's path makes the write fail.
-  @Test func wipeWritesANodesNewHostKeyBeforeIncrementingItsWipeCounter() throws {
+  /// The old generation must stay valid until the new host key is on disk. A directory at the key's
+  /// path makes the write fail.
+  @Test func wipeWritesANodesNewHostKeyBeforeIncrementingItsGeneration() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
     let obstacle = "\(directory.path)/hosts/\(node)-2"
     try FileManager.default.createDirectory(
       atPath: obstacle + "/x", withIntermediateDirectories: true)
-    #expect(throws: ForgeError.self) { try directory.advanceGenerations(past: [node: 0]) }
+    expectError(.configuration, "a private file cannot be used") {
+      try directory.advanceGenerations(past: [node: 0])
+    }
     #expect(try directory.keys(for: spec).all.hosts == before)
     try FileManager.default.removeItem(atPath: obstacle)
     try directory.advanceGenerations(past: [node: 0])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 2)
   }
-  @Test func advancingTheWipeCountersOfSeveralNodesIsAtomic() throws {
+  @Test func advancingTheGenerationsOfSeveralNodesIsAtomic() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -234,19 +241,21 @@ import Testing
     let decision = "\(directory.path)/hosts/decided"
     try FileManager.default.createDirectory(
       atPath: decision + "/x", withIntermediateDirectories: true)
-    #expect(throws: ForgeError.self) { try directory.advanceGenerations(past: both) }
+    expectError(.configuration, "a private file cannot be used") {
+      try directory.advanceGenerations(past: both)
+    }
     try FileManager.default.removeItem(atPath: decision)
     #expect(try directory.keys(for: spec).all.hosts == before)
 
     // Simulate a kill right after the `decided` file was written, which commits the nodes' new
-    // generations (wipe counters).
+    // generations.
     try PrivateFile.write("\(names[0]) 2\n\(names[1]) 2\n".utf8, to: decision)
     #expect(try generations() == [2, 2, 1])
     try directory.advanceGenerations(past: [names[2]: 4])
     #expect(try generations() == [2, 2, 5])
     #expect(!FileManager.default.fileExists(atPath: decision))
   }
-  @Test func concurrentWipeCounterIncrementsOfDifferentNodesAreAllRecorded() async throws {
+  @Test func concurrentGenerationIncrementsOfDifferentNodesAreAllRecorded() async throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let names = spec.nodes.map(\.name)

@@ -1,18 +1,18 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSteps
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check how a run detects a failed boot from a VM's console output.
+/// Tests of how a run detects a failed boot from a VM's console output.
 @Suite(.limited(.cpu)) struct BootWatchTests {
   private static let agent = Samples.name("lxb003")
   private static let bios =
@@ -80,8 +80,7 @@ import Testing
     #expect(record.ended - record.started < .seconds(150))
   }
 
-  /// A directly booted kernel prints no firmware banner that would separate one boot from the next
-  /// in the console log.
+  /// A directly booted kernel prints no firmware banner to separate one boot from the next.
   @Test func startIgnoresConsoleErrorsFromEarlierBoots() throws {
     let bench = try Bench.installed(until: .machines)
     bench.cluster.plant(.neverBoots(Self.agent), .prints(Self.agent, Self.panic))

@@ -3,13 +3,13 @@ import Testing
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeSteps
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests check the advice for nodes whose traffic the hypervisor's firewall may be blocking.
+/// Tests of the advice for nodes whose traffic the hypervisor's firewall may be blocking.
 @Suite(.limited(.cpu)) struct HostFirewallTests {
   @Test func upAdvisesCheckingHypervisorFirewallWhenNodeClockNeverSynchronizes() throws {
     let fault = Fault.clockNeverSyncs(Samples.name("lxcm02"))

@@ -5,12 +5,12 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeSteps
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct StepRunnerTests {
   private static func runner(on cluster: SimulatedCluster) -> StepRunner {
@@ -22,7 +22,7 @@ import Testing
       hosts: [:], servedInstaller: nil)
   }
 
-  /// It must fail, rather than pass as a step that had nothing to do.
+  /// The step must fail, rather than pass as one that had nothing to do.
   @Test(arguments: [
     StepAction.unplanned(StepID(.adopt, Samples.name("lxb001"))), .pool(on: "nowhere"),
     .join(Samples.name("lxb009")),

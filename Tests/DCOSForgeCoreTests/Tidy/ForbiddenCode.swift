@@ -1,6 +1,5 @@
-/// This rule forbids certain code patterns in a set of files, apart from listed exceptions.
+/// A rule that forbids code patterns in a set of files, apart from listed exceptions.
 struct ForbiddenCode: Sendable {
-  /// An exception allows one file to use some of the forbidden patterns, for a stated reason.
   struct Exception: Sendable {
     let path: String
     let code: [String]
@@ -134,7 +133,7 @@ extension ForbiddenCode {
     covers: { $0.isUnder(pureDirectory) },
     exceptions: [])
 
-  /// All output must go through `Console`, so that text for the terminal is sanitized in one place.
+  /// The rule that all output goes through `Console`, so that it is sanitized in one place.
   static let output = ForbiddenCode(
     code: [
       "OutputQueue.standard.write", "FileHandle.standardOutput", "FileHandle.standardError",
@@ -147,8 +146,7 @@ extension ForbiddenCode {
         because: "the exit itself")
     ])
 
-  /// Destructive hypervisor calls must go through `LossGate`, which allows only those that the plan
-  /// announces.
+  /// The rule that destructive calls go through `LossGate`, which allows only announced ones.
   static let destructive = ForbiddenCode(
     code: [
       ".destroyDomain(", ".shutDownDomain(", ".undefineDomain(", ".revertDomain(",
@@ -160,8 +158,8 @@ extension ForbiddenCode {
         && !$0.path.hasPrefix(core + "Operations/ClusterAccess/LossGate")
     }, exceptions: [])
 
-  /// These patterns are forbidden because a crash abandons a run midway, and because debug-only
-  /// code makes the tested build differ from the released one.
+  /// The rule against crashes, which abandon a run midway, and against debug-only code, which makes
+  /// the tested build differ from the released one.
   static let forced = ForbiddenCode(
     code: ["try!", "as!", "fatalError(", "#if DEBUG"],
     covers: { $0.isUnder("Sources") },

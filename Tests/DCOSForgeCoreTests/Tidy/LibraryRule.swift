@@ -1,6 +1,5 @@
-/// This rule allows each C library to be imported in only one directory. A direct call from
-/// elsewhere would bypass the rules that keep pure code free of side effects and that route
-/// destructive calls through `LossGate`.
+/// The rule that each C library is imported in only one directory. A direct call from elsewhere
+/// would bypass the rules against side effects in pure code and against calls around `LossGate`.
 enum LibraryRule {
   private static let importers = [
     "CLibvirt": "Libvirt", "CSSH2": "SSH", "CYAML": "Configuration", "CKeys": "Keys",

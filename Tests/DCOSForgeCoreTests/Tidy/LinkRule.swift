@@ -1,10 +1,9 @@
-/// This rule finds broken links in Markdown files.
+/// The rule against broken links in Markdown files.
 enum LinkRule {
   struct Link {
-    /// This is the path of the link's target, relative to the repository root. It is nil if the
-    /// link leads outside the repository.
+    /// The target's path from the repository root, or nil if it is outside the repository.
     var path: String?
-    /// This is the text after `#`, or empty if the link has no anchor.
+    /// The text after `#`, or an empty string.
     var anchor: String
     var target: String
     var line: Int

@@ -1,5 +1,4 @@
-/// This rule requires every refusal to suggest a remedy, and every destructive remedy to state what
-/// it erases.
+/// The rule that every refusal has a remedy, and every destructive remedy says what it erases.
 enum RemedyRule {
   static func findings(_ repository: Repository) -> [TidyFinding] {
     repository.swift(under: "Sources").flatMap { file in
@@ -13,8 +12,8 @@ enum RemedyRule {
     }
   }
 
-  /// Reports each call to `code` that lacks an argument named `label`. Only calls whose first
-  /// argument has a token that satisfies `needs` are checked.
+  /// Reports each call to `code` that lacks `label`, if a token of its first argument meets
+  /// `needs`.
   private static func calls(
     of code: String, in file: SourceFile, lacking label: String, needs: (Token) -> Bool
   ) -> [TidyFinding] {

@@ -2,7 +2,7 @@ import FoundationEssentials
 
 @testable import ForgeTestBasics
 
-/// A finding is one violation of a source code rule.
+/// One violation of a source code rule.
 struct TidyFinding: Hashable, CustomStringConvertible {
   var path: String
   var line: Int
@@ -12,12 +12,12 @@ struct TidyFinding: Hashable, CustomStringConvertible {
 }
 
 struct SourceFile: Sendable {
-  /// The path is relative to the repository root.
+  /// The path from the repository root.
   let path: String
   let lines: [Substring]
-  /// These are the file's Swift tokens, and are empty for a file in another language.
+  /// The Swift tokens, or none for a file in another language.
   let tokens: [Token]
-  /// This maps each word to its indices in `tokens`.
+  /// The indices of each word in `tokens`.
   let words: [String: [Int]]
   let declarations: [Declaration]
 
@@ -36,7 +36,7 @@ struct SourceFile: Sendable {
 
   var isSwift: Bool { path.hasSuffix(".swift") }
 
-  /// This is the directory of the file's module, and is empty outside `Sources`.
+  /// The directory of the file's module, or an empty string outside `Sources`.
   var directory: String {
     let parts = path.split(separator: "/").map(String.init)
     guard parts.count > 2, parts[0] == "Sources" else { return "" }
@@ -59,11 +59,11 @@ struct SourceFile: Sendable {
   }
 }
 
-/// A repository contains the files that the source code rules check.
+/// The files that the source code rules check.
 struct Repository: Sendable {
-  /// These are the files that are checked against the source code conventions, sorted by path.
+  /// The checked files, sorted by path.
   let files: [SourceFile]
-  /// These are the paths of every file and directory, including those that no rule reads.
+  /// The paths of every file and directory, including those that no rule reads.
   let paths: Set<String>
 
   init(_ texts: [String: String]) {
@@ -80,7 +80,7 @@ struct Repository: Sendable {
     files.filter { $0.isSwift && $0.isUnder(directory) }
   }
 
-  /// This is the project's own checkout, which is read only once.
+  /// The project's own checkout.
   static let here: Result<Repository, any Error> = Result {
     let root = ProjectTree.root
     let manager = FileManager.default
@@ -99,8 +99,7 @@ struct Repository: Sendable {
     return Repository(files: files, paths: paths)
   }
 
-  /// Returns true for the repository's hidden top-level entries other than `.ci`, which are
-  /// generated and therefore not checked.
+  /// Returns whether a top-level entry is generated, as all hidden ones but `.ci` are.
   private static func isSkipped(_ entry: String) -> Bool {
     entry.hasPrefix(".") && entry != ".ci"
   }

@@ -11,30 +11,27 @@ struct Declaration {
     }
   }
 
-  /// The owner is the scope that directly contains a declaration.
+  /// The scope that directly contains a declaration.
   enum Owner: Equatable { case file, type(Int), code }
 
   var keyword: Keyword
-  /// For a declaration without a name, such as `init`, this is the keyword.
+  /// The name, or the keyword of a declaration without one, such as `init`.
   var name: String
   var line: Int
   var token: Int
   var owner: Owner
-  /// These are the token indices of the body, including its braces. The range is empty if there is
-  /// no body.
+  /// The token indices of the body with its braces, or an empty range if there is none.
   var body: Range<Int> = 0..<0
 
   var nameToken: Int { keyword == .case ? token : token + 1 }
 
-  /// Returns the words between the keyword and the body, which include the protocols that a type
-  /// conforms to.
+  /// Returns the words between the keyword and the body, which include a type's conformances.
   func head(in tokens: [Token]) -> Set<String> {
     Set(tokens[token..<max(token, body.lowerBound)].filter { $0.kind == .word }.map(\.text))
   }
 }
 
-/// This scanner finds declarations in a list of tokens by pattern matching, without fully parsing
-/// Swift.
+/// A scanner that finds declarations by pattern matching, without fully parsing Swift.
 struct DeclarationFinder {
   private static let declarationStarters: Set<String> = [
     "func", "var", "let", "init", "deinit", "subscript", "case", "struct", "class", "enum", "actor",
@@ -44,11 +41,9 @@ struct DeclarationFinder {
 
   private let tokens: [Token]
   private var found: [Declaration] = []
-  /// This maps the token index of an opening brace to the index of the declaration whose body the
-  /// brace opens.
+  /// The index of the declaration whose body each opening brace begins, by token index.
   private var bodies: [Int: Int] = [:]
-  /// This stack has an entry for each open brace. An entry is the index of the enclosing
-  /// declaration, or nil if the brace does not open a declaration's body.
+  /// The declaration's index for each open brace, or nil if the brace opens no declaration's body.
   private var enclosingDeclarations: [Int?] = []
 
   static func declarations(in tokens: [Token]) -> [Declaration] {
@@ -110,8 +105,6 @@ struct DeclarationFinder {
         token: index, owner: owner, body: (openingBrace ?? 0)..<(openingBrace ?? 0)))
   }
 
-  /// Returns the token index of the brace that opens the declaration's body, or nil if there is no
-  /// body.
   private func openingBrace(of keyword: Declaration.Keyword, from start: Int) -> Int? {
     guard keyword != .let, keyword != .typealias, keyword != .associatedtype else { return nil }
     var depth = 0

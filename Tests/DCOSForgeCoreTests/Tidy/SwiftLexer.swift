@@ -1,26 +1,22 @@
-/// A token is a word, a symbol or a string literal in Swift code. Comments produce no tokens.
+/// A word, symbol or string literal in Swift code. Comments produce no tokens.
 struct Token: Hashable {
   enum Kind { case word, symbol, string }
 
   var kind: Kind
-  /// The text is a word without backticks, one ASCII symbol, or a string's content without its
-  /// interpolations.
+  /// A word without backticks, one ASCII symbol, or a string's content without interpolations.
   var text: String
-  /// This is the token's line number, starting at 1.
+  /// The line number, starting at 1.
   var line: Int
-  /// This is true if whitespace or a comment precedes the token.
+  /// Whether whitespace or a comment precedes the token.
   var followsWhitespace = false
 
-  /// Returns true if the token has the same kind and text as `pattern`. With `spaced`, the two must
-  /// also agree on whether whitespace precedes them.
   func matches(_ pattern: Token, spaced: Bool) -> Bool {
     kind == pattern.kind && text == pattern.text
       && (!spaced || followsWhitespace == pattern.followsWhitespace)
   }
 }
 
-/// This lexer splits Swift code into tokens, including the code in string interpolations. It does
-/// not recognize regular expression literals.
+/// A lexer for Swift code, including string interpolations but not regular expression literals.
 struct SwiftLexer {
   private static let symbols = (UInt8.min...127).map { String(Character(Unicode.Scalar($0))) }
 
@@ -28,7 +24,7 @@ struct SwiftLexer {
   private var position = 0
   private var line = 1
   private var tokens: [Token] = []
-  /// This is the byte offset at which the most recent token ends.
+  /// The byte offset at which the most recent token ends.
   private var end = 0
 
   private init(_ text: String) { bytes = Array(text.utf8) }
@@ -39,7 +35,6 @@ struct SwiftLexer {
     return lexer.tokens
   }
 
-  /// Returns true if the byte can be part of an identifier or a number.
   private static func isWord(_ byte: UInt8) -> Bool {
     switch byte {
     case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
@@ -112,8 +107,7 @@ struct SwiftLexer {
     }
   }
 
-  /// This is the number of `#` characters that open a raw string at the current position, or 0 if
-  /// no raw string starts here.
+  /// The number of `#` characters that open a raw string here, or 0 if none starts here.
   private var rawStringHashes: Int {
     var count = 0
     while byte(count) == UInt8(ascii: "#") { count += 1 }

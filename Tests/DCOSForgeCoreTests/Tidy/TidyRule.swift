@@ -1,6 +1,6 @@
 import Testing
 
-/// A tidy rule is a source code convention that the compiler does not enforce.
+/// A source code convention that the compiler does not enforce.
 struct TidyRule: Sendable, CustomTestStringConvertible {
   let name: String
   let findings: @Sendable (Repository) -> [TidyFinding]

@@ -1,7 +1,6 @@
 import Testing
 
-/// Contains example source files that test one of the repository's lint rules. The rule must report
-/// the messages in `found` for the `planted` files, and nothing for the `clean` files.
+/// Files that test a rule, which must report `found` for `planted` and nothing for `clean`.
 struct TidySample: Sendable, CustomTestStringConvertible {
   let rule: String
   let planted: [String: String]

@@ -1,7 +1,6 @@
 import Testing
 
-/// These tests check the repository against the source code conventions that the compiler does not
-/// enforce.
+/// Tests of the repository against the conventions that the compiler does not enforce.
 @Suite struct TidyTests {
   @Test(arguments: TidyRule.all)
   func repositoryFollowsEachSourceCodeConvention(_ rule: TidyRule) throws {
@@ -18,8 +17,7 @@ import Testing
     #expect(repository.files.contains { $0.path == "docs/architecture.md" })
   }
 
-  /// Without this test, moving or renaming the planning directory would silently exempt its files
-  /// from the rule that forbids side effects.
+  /// Moving the planning directory would otherwise silently exempt its files from the rule.
   @Test func ruleAgainstSideEffectsCoversPlanningDirectory() throws {
     let files = try Repository.here.get().swift(under: ForbiddenCode.pureDirectory)
     #expect(files.contains { $0.directory == "Planning" })

@@ -1,7 +1,7 @@
-/// This rule finds declarations in `Sources` that no code in `Sources` uses. It compares only
-/// names, so everything that it reports is unused, but it can miss unused declarations.
+/// The rule against declarations that no code in `Sources` uses. It compares only names, so
+/// everything that it reports is unused, but it can miss some.
 enum UnusedRule {
-  /// This maps each name that only the compiler or a library uses to a description of what uses it.
+  /// The names that only the compiler or a library uses, each with its user.
   static let usedElsewhere = [
     "callAsFunction": "the compiler",
     "intValue": "Codable", "checkIsolated": "the concurrency runtime",
@@ -14,7 +14,7 @@ enum UnusedRule {
 
   private static let obsolete = "ArgumentParser, which accepts a released option"
 
-  /// This maps each name that only tests use to the reason why it is declared in `Sources`.
+  /// The names that only tests use, each with the reason why it is declared in `Sources`.
   static let usedByTests = [
     "loseDisks": "tests take a simulated node's disks away",
     "reinstallHypervisor": "tests take libvirt's definitions away",
@@ -42,7 +42,6 @@ enum UnusedRule {
     return found.sorted { $0.description < $1.description }
   }
 
-  /// Returns the findings for declarations that are unused in `Sources`, keyed by name.
   private static func unusedInSources(_ repository: Repository) -> [String: [TidyFinding]] {
     let files = repository.swift(under: "Sources")
     var found: [String: [TidyFinding]] = [:]
@@ -58,8 +57,7 @@ enum UnusedRule {
     return found.filter { !used.contains($0.key) }
   }
 
-  /// Returns the subset of `names` that the files use. A use inside a declaration of the same name
-  /// does not count.
+  /// Returns the names that the files use outside declarations of the same name.
   private static func used(_ names: some Collection<String>, in files: [SourceFile]) -> Set<String>
   {
     let names = Set(names)
@@ -107,8 +105,7 @@ enum UnusedRule {
     }
   }
 
-  /// An enum with one of these raw types or protocols can produce its cases without any code naming
-  /// them.
+  /// The raw types and protocols with which an enum can produce cases that no code names.
   private static let typesThatProduceCases: Set<String> = [
     "String", "Int", "Int32", "UInt8", "UInt32", "CodingKey", "CaseIterable",
   ]

@@ -9,10 +9,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests check the files that `init` writes, without network access.
+/// Tests of the files that `init` writes, without network access.
 @Suite(.limited(.io)) struct ConfigurationCommandTests {
-  /// After `init`, `plan` may complain only about what the user must supply: a hypervisor, the
-  /// image and the installer.
+  /// `plan` may complain only about what the user must supply: hypervisor, image and installer.
   @Test(.needs(.isolatedState, .curl))
   func initWritesValidFilesAndPlanReportsOnlyMissingHypervisorAndDownloads() async throws {
     try await Executable.inDirectory { tool in

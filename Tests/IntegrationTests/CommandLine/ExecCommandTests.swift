@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestSandboxes
 
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHServerTests {
-  /// These tests run `dcosforge exec` against a real sshd.
+  /// Tests of `dcosforge exec` against a real sshd.
   @Suite struct ExecCommandTests {
     /// Returns a cluster file whose only master is the test's SSH server.
     private func file(_ network: NetworkNamespace, _ server: SSHServer) -> String {

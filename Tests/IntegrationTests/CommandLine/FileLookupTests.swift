@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests check which files the commands read, without network access.
+/// Tests of which files the commands read, without network access.
 @Suite(.limited(.io)) struct FileLookupTests {
   @Test(.needs(.namespaces)) func execWithoutClusterFileSaysItUsesBuiltInClusterDefinition()
     async throws

@@ -9,17 +9,15 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run the executable against a cluster in which one node sends malformed or excessive
-/// output. Only that node's result may be affected, and memory use must stay within a limit. With
-/// `DCOSFORGE_TEST_LARGE`, the tests try every kind of response.
+/// Tests of the executable while one node sends malformed or excessive output, which may affect
+/// only that node's result. With `DCOSFORGE_TEST_LARGE`, they try every kind of response.
 @Suite(.limited(.io), .needs(.root, .namespaces, .ip, .sshd, .python))
 struct HostileNodeCommandTests {
-  /// The executable may use this much memory, in KiB. Its libraries account for 30 MiB.
+  /// The memory that the executable may use, in KiB. Its libraries account for 30 MiB.
   private static let memoryLimit = 100 << 10
 
-  /// These are the kinds of malformed or excessive node output with which the `logs` command is
-  /// tested. A silent node is excluded because `logs` would wait for its whole timeout.
-  /// `HostileJournalTests` covers that case with a virtual clock.
+  /// The responses with which `logs` is tested. It would wait its whole timeout for a silent node,
+  /// so `HostileJournalTests` covers that case with a virtual clock.
   private static let journals = HostileResponse.allCases.filter { $0 != .silence }
 
   private static let file = """
@@ -29,9 +27,8 @@ struct HostileNodeCommandTests {
 
     """
 
-  /// This script starts sshd for two of the seven nodes, then runs dcosforge with the remaining
-  /// arguments. Setting `SHLVL` keeps bash from reading `.bashrc`, which can block for longer than
-  /// a command's timeout.
+  /// A script that starts sshd for two of the seven nodes, then runs dcosforge. Setting `SHLVL`
+  /// keeps bash from reading `.bashrc`, which can block for longer than a command's timeout.
   private static let script = """
     exe=$1 hostile=$2 address=$3 measure=$4
     shift 4
@@ -57,8 +54,7 @@ struct HostileNodeCommandTests {
     exec python3 -c "$measure" "$exe" "$@"
     """
 
-  /// This Python script runs a program, writes its peak memory use in KiB to `peak`, and exits with
-  /// the program's status.
+  /// A Python script that runs a program and writes its peak memory use in KiB to `peak`.
   private static let measure = """
     import resource, subprocess, sys
     status = subprocess.call(sys.argv[1:])
@@ -67,7 +63,7 @@ struct HostileNodeCommandTests {
     sys.exit(status)
     """
 
-  /// The healthy node prints this response, which is valid both as command output and as a journal.
+  /// The healthy node's response, which is valid both as command output and as a journal.
   private static let healthyResponse = """
     echo '{"record":"journal","now":1704067200}'
     echo '{"__CURSOR":"a","__REALTIME_TIMESTAMP":"1704067200123457","MESSAGE":"all is well"}'

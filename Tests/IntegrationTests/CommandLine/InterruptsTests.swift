@@ -12,8 +12,8 @@ import Testing
 @testable import ForgeTestSandboxes
 
 @Suite(.limited(.io)) struct InterruptsTests {
-  /// This script starts `cp` to a node that never responds, and sends it each signal. The last `cp`
-  /// ignores SIGHUP, as it would under `nohup`.
+  /// A script that starts `cp` to a node that never responds, and sends it each signal. The last
+  /// `cp` ignores SIGHUP, as it would under `nohup`.
   private static let line = """
     ip link add dcf0 type veth peer name dcf1
     ip address add 10.1.1.1/24 dev dcf0

@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run `logs` and create diagnostic bundles without network access.
+/// Tests of `logs` and diagnostic bundles, without network access.
 @Suite(.limited(.io)) struct LogsCommandTests {
   @Test(.needs(.isolatedState))
   func logsReportsUnreachableNodesAndExitsWith5() async throws {

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests check the man pages that `packaging/man` generates.
+/// Tests of the man pages that `packaging/man` generates.
 @Suite(.limited(.io)) struct CommandPageTests {
   @Test(.needs(.python)) func everyCommandHasManPageThatListsItsOptions() async throws {
     let commands = try await HelpDump.commands()

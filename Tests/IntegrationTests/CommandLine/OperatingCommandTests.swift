@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests run the commands that operate a cluster, without network access.
+/// Tests of the commands that operate a cluster, without network access.
 @Suite(.limited(.io)) struct OperatingCommandTests {
   @Test(.needs(.namespaces)) func readOnlyCommandsDoNotCreateStateDirectory() async throws {
     try await Executable.inDirectory { tool in

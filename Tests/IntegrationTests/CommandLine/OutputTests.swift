@@ -11,7 +11,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run the executable without `/proc` mounted.
+/// Tests of the executable without `/proc` mounted.
 @Suite(.limited(.io)) struct OutputTests {
   @Test(.needs(.root, .namespaces)) func executableFailsWithAdviceWhenProcIsNotMounted()
     async throws

@@ -10,8 +10,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run commands with an empty state directory against a cluster that is running on
-/// libvirt's test driver.
+/// Tests of commands with an empty state directory against a cluster on libvirt's test driver.
 @Suite(.limited(.io), .needs(.isolatedState)) struct OwnershipCommandTests {
   private func run(_ line: String, subnet: String) async throws -> (text: String, exit: String) {
     let blueprint = Blueprint(Samples.wanted())

@@ -8,10 +8,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run `plan` on a valid configuration without network access.
+/// Tests of `plan` on a valid configuration, without network access.
 @Suite(.limited(.io)) struct ValidateCommandTests {
-  /// The plan cannot include the steps that an unreachable node needs, so the exit code must show
-  /// that the plan is incomplete.
+  /// The exit code must show that the plan lacks the steps that an unreachable node needs.
   @Test(.needs(.namespaces)) func planListsUnreachableNodesAndExitsWith5() async throws {
     try await Executable.withGenconf(SampleFiles.shortConfig) { tool in
       try tool.writeArtifacts()

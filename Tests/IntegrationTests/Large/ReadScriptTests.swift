@@ -13,7 +13,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests give the scripts that query a master responses that exceed the size limit.
+/// Tests of the scripts that query a master, with responses that exceed the size limit.
 @Suite(.limited(.io), .needs(.sandbox)) struct ReadScriptTests {
   private let sandbox: InstallSandbox
   private let master = Samples.spec.nodes(.master)[0]

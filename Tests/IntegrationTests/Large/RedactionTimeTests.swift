@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Redaction must take linear time on any input, because logs can contain untrusted text.
+/// Tests that redaction takes linear time on any input, because logs contain untrusted text.
 @Suite(.limited(.cpu)) struct RedactionTimeTests {
   @Test(
     .enabled(if: TestSize.isLarge, "slow: make test-long"),
@@ -21,8 +21,7 @@ import Testing
     #expect(times.eightfold <= Self.limit * times.once, "\(shape.name): \(times)")
   }
 
-  /// Each log line comes from a different process and is the END line of a private key whose BEGIN
-  /// line never appeared.
+  /// Each line is from another process, and ends a private key whose BEGIN line never appeared.
   @Test(.enabled(if: TestSize.isLarge, "slow: make test-long"))
   func redactionTimeIsLinearInNumberOfLoggingProcesses() {
     let times = Self.times(Redaction()) { bytes in
@@ -33,7 +32,7 @@ import Testing
     #expect(times.eightfold <= Self.limit * times.once, "\(times)")
   }
 
-  /// These lines are typical of a node's journal, and one of them contains a secret.
+  /// Typical lines of a node's journal, one of which contains a secret.
   private static let journal = """
     2024-05-01T12:30:00+0000 lxzk01 mesos-master[2114]: I0501 12:30:00.123456  2131 http.cpp:1115] \
     HTTP GET for /master/state from 10.1.1.49:41234 with User-Agent='Go-http-client/1.1'
@@ -62,9 +61,8 @@ import Testing
     #expect(seconds < 5)
   }
 
-  /// Eight times as much text may take this many times as long, which is 2.5 per doubling. The
-  /// margin allows for larger texts not fitting in the CPU caches. Quadratic growth would give a
-  /// factor of 64.
+  /// The allowed slowdown for eight times as much text, at 2.5 per doubling. The margin is for
+  /// texts that do not fit in the CPU caches. Quadratic growth would give 64.
   private static let limit = 2.5 * 2.5 * 2.5
 
   /// Returns the best CPU times, in seconds, for redacting 64 KiB of text and eight times as much.

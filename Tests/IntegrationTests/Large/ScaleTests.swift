@@ -6,13 +6,13 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// Planning time must grow linearly with the number of nodes.
+/// Tests that planning time grows linearly with the number of nodes.
 @Suite(.limited(.cpu), .serialized) struct ScaleTests {
   /// Returns the CPU time, in seconds, of the fastest of three runs.
   private func seconds(of work: () -> Int) -> Double {

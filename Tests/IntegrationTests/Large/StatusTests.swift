@@ -1,7 +1,6 @@
 import FoundationEssentials
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -12,17 +11,17 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests read the health of a large simulated cluster.
+/// Tests that read the health of a large simulated cluster.
 @Suite(.limited(.cpu)) struct StatusTests {
-  /// The test creates the VMs but does not install DC/OS, because that is faster and a node without
-  /// DC/OS returns as much health data.
+  /// DC/OS is not installed, which is faster, and a node without it returns as much health data.
   @Test(
     .enabled(if: TestSize.isLarge, "slow: make test-long"),
     arguments: [1000, 5000])

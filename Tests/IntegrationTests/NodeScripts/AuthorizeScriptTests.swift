@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run the script that adds a key to `authorized_keys` in a temporary root directory.
+/// Tests of the script that adds a key to `authorized_keys`.
 @Suite(.limited(.io), .needs(.sandbox)) struct AuthorizeScriptTests {
   private static let key = Samples.publicLine(7)
   private static let file = "root/.ssh/authorized_keys"
@@ -95,8 +95,7 @@ import Testing
     #expect(try mode(sandbox, Self.file).mode == 0o600)
   }
 
-  /// Ownership matters because sshd's `StrictModes` checks the owner of `~/.ssh` and of
-  /// `authorized_keys`.
+  /// sshd's `StrictModes` checks the owner of `~/.ssh` and of `authorized_keys`.
   @Test(.needs(.root)) func newSSHDirectoryAndAuthorizedKeysFileAreOwnedByTheLoginUser()
     async throws
   {
@@ -121,7 +120,7 @@ import Testing
     try sandbox.write(Self.file, "ssh-rsa AAAA other\n")
     try sandbox.write(Self.file + ".dcosforge", "ssh-ed255")
     try sandbox.program("usr/local/sbin/mv", "exit 1\n")
-    await #expect(throws: ForgeError.self) { _ = try await authorize(sandbox) }
+    await expectError(.step, "cannot write") { _ = try await authorize(sandbox) }
     #expect(sandbox.read(Self.file) == "ssh-rsa AAAA other\n")
     try sandbox.remove("usr/local/sbin/mv")
     #expect(try await authorize(sandbox) == "added")

@@ -11,7 +11,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the node script of `backup` and the verification of its archive.
+/// Tests of the node script of `backup`, and of the verification of its archive.
 @Suite(.limited(.io), .needs(.sandbox)) struct BackupScriptTests {
   private let box: BackupSandbox
   private var node: NodeSandbox { box.node }
@@ -97,7 +97,7 @@ import Testing
 
   @Test func backupOmitsEtcdWhenItsUnitConditionIsFalse() async throws {
     try node.write("var/stub/down", "10.1.1.49:2379")
-    await #expect(throws: ForgeError.self) { try await box.archive() }
+    await expectError(.step, "no etcd member is in a quorum") { try await box.archive() }
     try box.skipEtcd()
     let path = try await box.archive()
     #expect(try await BackupArchive.read(path).stores == [.zooKeeper, .users])
@@ -121,9 +121,8 @@ import Testing
     #expect(try await BackupArchive.read(node.root.path + partial.path).stores == [.zooKeeper])
   }
 
-  /// Damages a new archive with the given shell commands and returns the error from reading it. In
-  /// the commands, `keep` repacks the archive with its old checksums. `pack` recomputes them first,
-  /// as a master would after a bad copy.
+  /// Damages a new archive with shell commands, and returns the error from reading it. `keep`
+  /// repacks it with its old checksums. `pack` recomputes them, as a master would after a bad copy.
   private func refusal(after damage: String) async throws -> ForgeError? {
     let path = try await box.archive()
     try await box.shell(
@@ -179,7 +178,9 @@ import Testing
   @Test func intactDatabasesInDamagedArchiveCanStillBeRead() async throws {
     let path = try #require(try await refusal(after: "printf INSERT >>iam.sql; pack")).subject
     #expect(try await BackupArchive.read(path, only: [.zooKeeper]).unverified == [])
-    await #expect(throws: ForgeError.self) { try await BackupArchive.read(path, only: [.users]) }
+    await expectError(.configuration, "the backup is truncated or corrupt") {
+      try await BackupArchive.read(path, only: [.users])
+    }
   }
 
   @Test func corruptBackupDownloadIsKeptUnderNameWithCorruptSuffix() async throws {

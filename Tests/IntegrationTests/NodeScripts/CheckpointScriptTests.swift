@@ -6,8 +6,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the scripts that save and restore a Mesos agent's checkpoint. `lab/run
-/// previous-release` also runs these scripts against real Mesos.
+/// Tests of the scripts that save and restore a Mesos agent's checkpoint. `lab/run
+/// previous-release` runs them against real Mesos.
 @Suite(.limited(.io), .needs(.sandbox)) struct CheckpointScriptTests {
   private static let work = "var/lib/mesos/slave"
   private static let preservedPaths = [

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the script that waits for cloud-init, and how its result is interpreted.
+/// Tests of the script that waits for cloud-init, and of how its result is interpreted.
 @Suite(.limited(.io), .needs(.sandbox)) struct CloudInitScriptTests {
   private let sandbox: NodeSandbox
 
@@ -23,8 +23,7 @@ import Testing
       "usr/local/sbin/df", "echo head; echo /dev/vda1 \(gibibytes << 20) 1 1 1% /")
   }
 
-  /// Runs the script that waits for cloud-init as if on `node`. The default node is the one whose
-  /// name matches the sandbox's hostname.
+  /// Runs the script as if on `node`, by default the one that has the sandbox's hostname.
   private func wait(
     on node: NodeSpec = Samples.spec.nodes[1], limit: Int = 600, before: String = ""
   ) async throws -> CloudInitReport {
@@ -40,8 +39,7 @@ import Testing
     try sandbox.write("run/cloud-init/result.json", String(decoding: data, as: UTF8.self))
   }
 
-  /// A failed cloud-init module marks the systemd unit of its boot stage as failed, but cloud-init
-  /// still runs the later stages.
+  /// A failed module fails the unit of its boot stage, but cloud-init still runs the later stages.
   @Test func waitForCloudInitContinuesAfterOneOfItsEarlyBootStagesFails() async throws {
     try sandbox.unit("cloud-config", active: "failed")
     let result = #"{"v1": {"errors": []}}"#

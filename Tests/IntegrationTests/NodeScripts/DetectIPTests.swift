@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run `ip-detect` scripts in a sandbox, mainly the script that dcosforge ships.
+/// Tests of `ip-detect` scripts in a sandbox, mainly the one that dcosforge ships.
 @Suite(.limited(.io)) struct DetectIPTests {
   private let planned = Samples.address("10.1.1.49")
 
@@ -24,15 +24,13 @@ import Testing
     try String(contentsOfFile: ProjectTree.root + "/genconf/ip-detect", encoding: .utf8)
   }
 
-  /// Returns shell commands that create a veth interface with the given address. The peer end stays
-  /// in the same namespace.
+  /// Returns shell commands that create a veth pair within the namespace, with this address.
   private static func interface(_ name: String, _ address: String) -> String {
     "ip link add \(name) type veth peer name \(name)p; ip link set \(name)p up; "
       + "ip link set \(name) up; ip address add \(address) dev \(name)\n"
   }
 
-  /// In each of these network setups, the shipped script must print 10.1.1.14, the second agent's
-  /// address.
+  /// Network setups in which the shipped script must print the second agent's address, 10.1.1.14.
   static let networks: [(what: String, before: String)] = [
     ("one interface, nobody else there", interface("eth0", "10.1.1.14/24")),
     (
@@ -62,8 +60,7 @@ import Testing
     ),
   ]
 
-  /// The `ip-detect` script only looks up a route and sends no packets, so no other host has to be
-  /// up.
+  /// The script only looks up a route and sends no packets, so no other host has to be up.
   @Test(.needs(.sandbox), arguments: networks.indices)
   func shippedIPDetectPrintsTheNodesAddressInUnusualNetworkSetups(_ index: Int) async throws {
     let (what, before) = Self.networks[index]

@@ -9,8 +9,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run dcosforge's node scripts against imitations of the programs and files of CentOS
-/// 7 and Rocky Linux 8.
+/// Tests of the node scripts against imitations of CentOS 7 and Rocky Linux 8.
 @Suite(.limited(.io), .needs(.sandbox)) struct EnterpriseLinuxTests {
   @Test func sandboxTreatsEmptyArrayAsUnboundLikeBash42() async throws {
     let sandbox = try NodeSandbox()
@@ -38,8 +37,8 @@ import Testing
 
   // MARK: journalctl
 
-  /// This stub imitates journalctl before systemd 245, in which `-n N -r` skips N entries back and
-  /// then reads backward from there (systemd issue 1596).
+  /// A stub of journalctl before systemd 245, in which `-n N -r` skips N entries back and then
+  /// reads backward from there (systemd issue 1596).
   private static let journalctl = #"""
     last=$(cat /var/stub/entries)
     while (($#)); do
@@ -65,8 +64,7 @@ import Testing
 
   // MARK: curl
 
-  /// This stub imitates curl before 7.66, which prints an error after the `-w` line rather than
-  /// before it (src/tool_operate.c).
+  /// A stub of curl before 7.66, which prints an error after the `-w` line (src/tool_operate.c).
   private static let oldCurl = #"""
     /host/usr/bin/curl "$@" | while IFS= read -r line; do
       case $line in
@@ -149,7 +147,7 @@ import Testing
   private static let mirror = "https://archive.kernel.org/centos-vault/7.9.2009/os/$basearch/"
   private static let dockerKey = "etc/pki/rpm-gpg/RPM-GPG-KEY-dcosforge-docker"
 
-  /// dcosforge 0.2.0 writes these repository files, which list only one server each.
+  /// The repository files of dcosforge 0.2.0, which list only one server each.
   private static let singleSources = [
     "CentOS-Base.repo.before-dcosforge": base,
     "CentOS-Base.repo": "[base]\n\(vault)\ngpgcheck=1\n",

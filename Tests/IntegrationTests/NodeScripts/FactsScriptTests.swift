@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run the `facts` script in a sandbox and check what it reports about a node.
+/// Tests of what the `facts` script reports about a sandboxed node.
 @Suite(.limited(.cpu), .needs(.sandbox)) struct FactsScriptTests {
   @Test func factsScriptNamesMissingKernelModules() async throws {
     let sandbox = try PrepareFixtures.sandbox()
@@ -48,8 +48,7 @@ import Testing
     #expect(reports["disk"]?.state == .noted)
   }
 
-  /// On a node with DC/OS, the script that collects the node's facts runs the `docker` client only
-  /// if the Docker socket's response is incomplete.
+  /// With DC/OS, the script runs `docker` only if the Docker socket's response is incomplete.
   @Test(arguments: [
     (
       #"{"Driver":"vfs","LoggingDriver":"x","ServerVersion":"18.09.1","LiveRestoreEnabled":true}"#,

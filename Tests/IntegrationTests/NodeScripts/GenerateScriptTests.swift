@@ -6,10 +6,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the script that runs `dcos_generate_config.sh` in a detached systemd unit.
+/// Tests of the script that runs `dcos_generate_config.sh` in a detached systemd unit.
 @Suite(.limited(.io), .needs(.sandbox)) struct GenerateScriptTests {
-  /// This stand-in for DC/OS's installer records each run, then runs the commands that the test
-  /// supplies.
+  /// A stand-in for DC/OS's installer that records each run, then runs the test's commands.
   private static let installer = """
     #!/bin/bash
     echo "run $*" >>/var/stub/runs
@@ -136,8 +135,6 @@ import Testing
     #expect(sandbox.runs.dropFirst().count == 2)
   }
 
-  /// An earlier `--genconf` run counts as up to date only if the files that it generated still
-  /// exist.
   @Test func installerRunsAgainWhenGeneratedFileIsMissing() async throws {
     _ = try await run()
     try sandbox.node.remove("root/dcos/genconf/serve/dcos_install.sh")
@@ -195,7 +192,9 @@ import Testing
     try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5; exit 0")
     let (record, result) = try await run()
     #expect(record.state == "torn" && record.status == nil)
-    #expect(throws: ForgeError.self) { try GenerateReport(result, on: Samples.name("lxcm02")) }
+    expectError(.step, "dcos_generate_config.sh was killed") {
+      try GenerateReport(result, on: Samples.name("lxcm02"))
+    }
     #expect(recorded == nil)
   }
 

@@ -8,8 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run the health script against stubs that imitate the programs of real DC/OS, and
-/// evaluate its output.
+/// Tests of the health script against stubs of the programs of real DC/OS.
 @Suite(.limited(.io), .needs(.sandbox)) struct HealthScriptTests {
   private let sandbox: InstallSandbox
   private let master = Samples.spec.nodes(.master)[0]
@@ -22,8 +21,7 @@ import Testing
     try systemd(wants: ["dcos-net.service": "active running"])
   }
 
-  /// Creates the units of `dcos.target`, each with the given active state and substate. The stub
-  /// `systemctl` knows no other units.
+  /// Creates the only units that the stub `systemctl` knows, each with its state and substate.
   private func systemd(wants units: [String: String], release: String = "1.11.2") throws {
     try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "\#(release)"}"#)
     for name in units.keys {
@@ -179,8 +177,7 @@ import Testing
     #expect(try await health(before: servers)[.otherUnits]?.state == state)
   }
 
-  /// The arguments describe a systemd unit that was skipped by its condition, one that was stopped,
-  /// and one that never started.
+  /// The unit was skipped by its condition, was stopped, or never started.
   @Test(arguments: [("no", 9, HealthState.ok), ("yes", 9, .fail), ("no", 0, .fail)])
   func inactiveUnitCountsAsHealthyOnlyIfItsStartConditionWasFalse(
     result: String, time: Int, state: HealthState
@@ -285,8 +282,7 @@ import Testing
     #expect(node[.marathon]?.state == .ok)
   }
 
-  /// When all HTTP probes run in one curl process, each URL gets a third of the timeout, which is
-  /// 20 seconds here.
+  /// When all HTTP probes share one curl, each URL gets a third of the timeout, 20 seconds here.
   @Test func queryOfSlowMesosLeaderIsRetriedWithLongerTimeout() async throws {
     try sandbox.answer(
       "10.1.1.49:5050", "/metrics/snapshot",
@@ -301,8 +297,7 @@ import Testing
     #expect(part?.evidence == "leader, replicated log recovered")
   }
 
-  /// The unit that runs DC/OS's poststart checks has no `Type=`, so systemd reports it as active
-  /// while the checks run.
+  /// Their unit has no `Type=`, so systemd reports it as active while the checks run.
   @Test func poststartChecksThatAreStillRunningCountAsHealthy() async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "active running"])
     #expect(try await health()[.nodeChecks]?.state == .ok)
@@ -337,8 +332,7 @@ import Testing
     #expect(part.state == state && part.evidence.contains(evidence), "\(part)")
   }
 
-  /// A leader returns 5.7 KB of metrics for each framework. Mesos 1.5 escapes the slashes in their
-  /// names.
+  /// A leader returns 5.7 KB of metrics per framework. Mesos 1.5 escapes the slashes in names.
   @Test(arguments: ["/", #"\/"#])
   func metricsOfLeaderWithManyFrameworksAreParsed(slash: String) async throws {
     let frameworks = (0..<9000).map { #""master/frameworks/spark/F\#($0)/calls/accept":1.0"# }

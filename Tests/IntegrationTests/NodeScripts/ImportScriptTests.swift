@@ -7,10 +7,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the scripts that `import` runs on a master that dcosforge did not install.
+/// Tests of the scripts that `import` runs on a master that dcosforge did not install.
 @Suite(.limited(.io), .needs(.sandbox)) struct ImportScriptTests {
-  /// This sample follows the format that `user_arguments_to_yaml` in DC/OS's gen/__init__.py
-  /// writes.
+  /// A sample in the format of `user_arguments_to_yaml` in DC/OS's gen/__init__.py.
   private static let config = """
     "cluster_name": |-
       Zürich 1

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the scripts that run DC/OS's preflight checks and install DC/OS on a node.
+/// Tests of the scripts that run DC/OS's preflight checks and install DC/OS on a node.
 @Suite(.limited(.io), .needs(.sandbox)) struct InstallScriptTests {
   private static let installer = """
     #!/bin/bash
@@ -19,7 +19,7 @@ import Testing
     mkdir -p /opt/mesosphere/active/dcos-config
     : >/etc/mesosphere/roles/master
     """
-  /// This installer gets as far as enabling dcos-setup, and then its download fails.
+  /// An installer that gets as far as enabling dcos-setup, and whose download then fails.
   private static let failing = """
     : >/etc/mesosphere/roles/master
     : >/etc/systemd/system/multi-user.target.wants/dcos-setup.service
@@ -66,15 +66,14 @@ import Testing
     #expect(sandbox.runs == ["run --disable-preflight master"])
   }
 
-  /// A node that was powered off while DC/OS changed on the other nodes must not count as up to
-  /// date.
+  /// A node that was off while DC/OS changed on the others must not count as up to date.
   @Test func installationMadeFromDifferentConfigurationIsReportedAsOutdated() async throws {
     _ = try await install()
     var other = installation
     other.inputs = "version 2"
     let (state, result) = try await install(other)
     #expect(state == "outdated")
-    #expect(throws: ForgeError.self) { try read(result) }
+    expectError(.step, "was down while DC/OS was upgraded on other nodes") { try read(result) }
     #expect(sandbox.node.read("var/lib/dcosforge/installed") == installation.inputs + "\n")
     #expect(sandbox.runs == ["run --disable-preflight master"])
   }
@@ -165,7 +164,7 @@ import Testing
     try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5")
     let (state, result) = try await install()
     #expect(state == "torn")
-    #expect(throws: ForgeError.self) { try read(result) }
+    expectError(.step, "dcos_install.sh was killed") { try read(result) }
   }
 
   @Test func installFailsWithAdviceWhenBootstrapServerIsDown() async throws {
@@ -354,6 +353,6 @@ import Testing
 
   @Test func preflightThrowsWhenInstallerCannotBeDownloaded() async throws {
     try sandbox.node.remove("var/stub/served/dcos_install.sh")
-    await #expect(throws: ForgeError.self) { try await preflight() }
+    await expectError(.step, "could not fetch dcos_install.sh") { try await preflight() }
   }
 }

@@ -6,8 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the scripts that read journals and collect data for the diagnostic bundle,
-/// with stubs for the programs that they call.
+/// Tests of the scripts that read journals and collect data for the diagnostic bundle.
 @Suite(.limited(.io), .needs(.sandbox, .ps)) struct LogScriptTests {
   private let sandbox: NodeSandbox
   private let node = Samples.name("lxzk01")
@@ -17,8 +16,7 @@ import Testing
     try sandbox.link(["ps", "yes", "sha256sum", "find"])
   }
 
-  /// Installs a `journalctl` stub that appends its arguments to `/var/stub/calls` and then runs
-  /// `body`.
+  /// Installs a `journalctl` stub that logs its arguments to `/var/stub/calls`, then runs `body`.
   private func journal(_ body: String) throws {
     try sandbox.program(
       "usr/local/sbin/journalctl",

@@ -7,8 +7,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the scripts that set up data disks and reset ZooKeeper. `lab/run day-two
-/// advice` tests them with real disks.
+/// Tests of the scripts that set up data disks and reset ZooKeeper. `lab/run day-two advice` tests
+/// them with real disks.
 @Suite(.limited(.io), .needs(.sandbox)) struct MaintenanceScriptTests {
   private static let disk = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1), fileSystem: .xfs)
   private let node: NodeSandbox
@@ -79,8 +79,7 @@ import Testing
     #expect(node.read("run/dcosforge-disk/new") == (isBlank ? nil : "image"))
   }
 
-  /// The cases assume that the sandbox's file system has more than 1 MiB and less than 2^40 MiB
-  /// free.
+  /// The sandbox's file system must have more than 1 MiB and less than 2^40 MiB free.
   @Test(arguments: [(root: 1, isReserved: false), (root: 1 << 40, isReserved: true)])
   func diskSizesOfferedToMesosGrowUnlessReservedAndNeverShrink(root: Int, isReserved: Bool)
     async throws
@@ -97,8 +96,7 @@ import Testing
       try await offer(root: 1, volume: nil, isReserved: false).map { $0 > 1 } == [true, true])
   }
 
-  /// Writes `mesos-resources` in DC/OS's format, runs the disk setup script, and returns the disk
-  /// sizes that the file then contains.
+  /// Writes `mesos-resources`, runs the disk setup script, and returns the file's new disk sizes.
   private func offer(root: Int, volume: Int?, isReserved: Bool) async throws -> [Int] {
     func disk(_ size: Int, _ more: String = "") -> String {
       #"{"name": "disk", "role": "*", "scalar": {"value": \#(size)}, "type": "SCALAR"\#(more)}"#

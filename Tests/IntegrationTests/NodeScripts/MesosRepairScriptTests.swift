@@ -5,8 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSandboxes
 
-/// These tests cover the script that repairs the state of Mesos masters and agents. `lab/run
-/// advice` also runs this script against real Mesos.
+/// Tests of the script that repairs Mesos's state, which `lab/run advice` runs on real Mesos.
 @Suite(.limited(.io), .needs(.sandbox)) struct MesosRepairScriptTests {
   private let node: NodeSandbox
 

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests use a real bash to run the prelude that all node scripts share.
+/// Tests of the prelude that all node scripts share, in a real bash.
 @Suite(.limited(.io)) struct NodeScriptTests {
   private struct Value: Codable, Hashable { var value: String }
 

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests use a real `ping` to check how masters measure packet loss between each other.
+/// Tests of how masters measure packet loss between each other, with a real `ping`.
 @Suite(.limited(.io)) struct PacketLossTests {
   @Test(.needs(.sandbox), arguments: [true, false])
   func masterPingsItsPeersOnlyWhenRequested(_ pings: Bool) async throws {

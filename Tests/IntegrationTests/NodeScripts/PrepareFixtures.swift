@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These helpers run the `prepare` and `facts` scripts on a sandboxed node.
+/// Helpers that run the `prepare` and `facts` scripts on a sandboxed node.
 enum PrepareFixtures {
   static let node = Samples.name("lxzk01")
 

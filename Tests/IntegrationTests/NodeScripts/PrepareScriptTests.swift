@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSandboxes
 
-/// These tests run the `prepare` and `facts` scripts in a sandbox with injected faults.
+/// Tests of the `prepare` and `facts` scripts in a sandbox with injected faults.
 @Suite(.limited(.io), .needs(.sandbox)) struct PrepareScriptTests {
   @Test(arguments: [NodeRole.master, .bootstrap])
   func prepareInstallsPrerequisitesOnANewNodeAndASecondRunChangesNothing(_ role: NodeRole)
@@ -181,8 +181,7 @@ import Testing
     #expect(report.state == .failed && report.detail.contains("last words of the journal"))
   }
 
-  /// Returns shell code that starts a process which listens on port 53 and appears to belong to
-  /// `unit`.
+  /// Returns shell code that starts a listener on port 53 that appears to belong to `unit`.
   private static func listener(unit: String) -> String {
     """
     python3 -c 'import os, socket, time

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests use a real `ping` to check how nodes test that they can reach each other.
+/// Tests of how nodes check that they can reach each other, with a real `ping`.
 @Suite(.limited(.io)) struct ReachReportTests {
   private let node = Samples.name("lxb001")
 

@@ -12,8 +12,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run the scripts that query ZooKeeper, Exhibitor, Mesos and the other DC/OS
-/// components against stub servers.
+/// Tests of the scripts that query DC/OS's components, against stub servers.
 @Suite(.limited(.io), .needs(.sandbox)) struct ReadScriptTests {
   private let sandbox: InstallSandbox
   private let master = Samples.spec.nodes(.master)[0]
@@ -179,8 +178,7 @@ import Testing
     #expect(try Workloads(result, on: master) == WorkloadSamples.workloads())
   }
 
-  /// Marathon's list of 10,000 apps exceeds the limits on bytes and JSON values that apply to all
-  /// other responses from a node.
+  /// The list exceeds the limits on bytes and JSON values that apply to all other responses.
   @Test func definitionsOfTenThousandAppsAreRead() async throws {
     let variables = (1...30).map { #""VARIABLE_\#($0)":"a value of usual length""# }
     let apps = (1...10_000).map {
@@ -221,8 +219,7 @@ import Testing
     return try HealthReport(result, on: master.name)
   }
 
-  /// Repeats the request with a longer timeout for as long as a busy machine leaves the report
-  /// incomplete.
+  /// Repeats the request with a longer timeout while a busy machine leaves the report incomplete.
   private func readHealth(
     _ request: HealthRequest, before: String = "", until isComplete: (HealthReport) -> Bool
   ) async throws -> HealthReport {
@@ -326,8 +323,7 @@ import Testing
       ])
   }
 
-  /// The systemd and Metronome stubs respond only after the results of other checks have been
-  /// printed.
+  /// The systemd and Metronome stubs respond only after the other results have been printed.
   @Test func healthScriptPrintsEachResultAsSoonAsItIsReady() async throws {
     try sandbox.node.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.node.program(
@@ -374,8 +370,7 @@ import Testing
     #expect(directory.hasPrefix("/run/") && sandbox.node.read("\(directory)/marker") == nil)
   }
 
-  /// An emulated or busy node needs 20 ms to start each process, and the script's text is sent with
-  /// every query.
+  /// An emulated or busy node needs 20 ms to start a process, and every query sends the script.
   @Test func readOnlyScriptsStayWithinProcessAndSizeBudgets() async throws {
     let request = HealthRequest(
       role: .master, address: master.address,
@@ -427,8 +422,6 @@ import Testing
     #expect(reading.checks?.status == 124)
   }
 
-  /// The script runs `systemctl show` only for units that `list-units` reports as not active or
-  /// omits.
   @Test func healthScriptQueriesDetailsOnlyForUnitsThatAreNotActive() async throws {
     try sandbox.node.program(
       "usr/local/sbin/systemctl",

@@ -9,7 +9,7 @@ import Testing
 @Suite(.limited(.io), .needs(.sandbox)) struct ReleaseScriptTests {
   private let sandbox: InstallSandbox
 
-  /// The fields are those of Marathon's `TaskConversion.scala` and `PodStatusConversion.scala`.
+  /// A Marathon stub with the fields of `TaskConversion.scala` and `PodStatusConversion.scala`.
   private static let marathon = """
     import http.server, json, os, socketserver
     def unless_wiped(id, entry): return [] if os.path.exists("/var/stub/" + id) else [entry]

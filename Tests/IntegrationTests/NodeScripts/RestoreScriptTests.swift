@@ -9,8 +9,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the script that `restore` runs on the nodes. `lab/run drill` runs it against
-/// real ZooKeeper and etcd.
+/// Tests of the node script of `restore`, which `lab/run drill` runs on real ZooKeeper and etcd.
 @Suite(.limited(.io), .needs(.sandbox)) struct RestoreScriptTests {
   private static let fence = "etc/systemd/system/dcos-exhibitor.service.d/dcosforge-restore.conf"
   private static let later = BackupSandbox.logs + "/log.900000001"
@@ -93,8 +92,10 @@ import Testing
     try node.write("var/lib/dcos/cockroach/store", "no quorum")
     try await rebuild(.fenceTarget, .space)
     #expect(node.read(Self.fence)?.contains("exit 1") == true)
-    await #expect(throws: ForgeError.self) { try await rebuild(.replace) }
-    await #expect(throws: ForgeError.self) { try await box.restore(.resume) }
+    await expectError(.step, "no copy of the survivor's data") { try await rebuild(.replace) }
+    await expectError(.step, "a rebuild of the masters is unfinished") {
+      try await box.restore(.resume)
+    }
     try await box.shell("mv .\(saved.path) .\(RestoreRequest.archivePath)")
     try await rebuild(.stage, .replace, .resume, .replace, .resume, .finish, .replace)
     #expect(logs.map(node.read) == ["replica", "replica"] && node.read(Self.accepted) == "9")
@@ -137,7 +138,7 @@ import Testing
 
   @Test func unpackingBackupFailsWhenItsZooKeeperLogIsCorrupt() async throws {
     try await uploadForeignData(after: "flip $l/log.100000015 40")
-    await #expect(throws: ForgeError.self) {
+    await expectError(.step, "checksum mismatch") {
       try await box.restore(.stage) { $0.stores = [.zooKeeper] }
     }
     #expect(try box.names(in: "\(BackupSandbox.zooKeeper)/transactions") == ["version-2"])
@@ -164,7 +165,9 @@ import Testing
     async throws
   {
     try node.write("var/stub/down", "the temporary etcd")
-    await #expect(throws: ForgeError.self) { try await stageCalicoNodes(ofMastersIn: "10.2.2") }
+    await expectError(.step, "cannot delete Calico's node records") {
+      try await stageCalicoNodes(ofMastersIn: "10.2.2")
+    }
     #expect(try box.names(in: "var/lib/dcos/etcd") == ["default.etcd"])
   }
 
@@ -179,7 +182,7 @@ import Testing
     async throws
   {
     try node.program("usr/local/sbin/df", "printf 'head\\nfs 9 9 1800000 9%% /\\n'")
-    await #expect(throws: ForgeError.self) {
+    await expectError(.step, "not enough space") {
       try await box.restore(.space) { $0.unpacked = .gibibytes(1) }
     }
     try node.write(Self.fence, "of an interrupted restore")
@@ -210,21 +213,20 @@ import Testing
   {
     try await box.restore(.stage)
     try node.remove("var/stub/users")
-    await #expect(throws: ForgeError.self) { try await box.restore(.users) }
+    await expectError(.step, "cannot save the current IAM") { try await box.restore(.users) }
     #expect(node.read("var/stub/users") == nil)
     let report = try await box.restore(.users) { $0.force = true }
     #expect(report?.kept == "" && report?.note == "the previous database could not be saved")
     #expect(node.read("var/stub/users") == "CREATE old;")
   }
 
-  /// A backup that release f3c29dd wrote has no etcd v2 keys, so the restore keeps the cluster's
-  /// current ones. A second run must not replace those with keys that clients wrote to the restored
-  /// etcd.
+  /// A backup from release f3c29dd has no etcd v2 keys. A second run must not replace the cluster's
+  /// with keys that clients wrote to the restored etcd.
   @Test func restoringOldBackupWithoutEtcdV2KeysKeepsTheClustersCurrentV2Keys() async throws {
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/Released/Recorded/f3c29dd"
     try await box.shell("cp '\(recorded)/backup.tar.gz' .\(RestoreRequest.archivePath)")
     try node.write("var/stub/down", "10.1.1.49:2379 10.1.1.50:2379 10.1.1.51:2379")
-    await #expect(throws: ForgeError.self) { try await box.restore(.stage) }
+    await expectError(.step, "the backup lacks etcd's v2 keys") { try await box.restore(.stage) }
     try node.write("var/stub/down", "10.1.1.49:2379")
     try await box.restore(.stage, .replace, .resume)
     try node.write("var/stub/keys", #""key" of a client"#)

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSandboxes
 
-/// These tests run the script that seals a disk, which removes its VM-specific state, in a sandbox.
+/// Tests of the script that seals a disk by removing its VM-specific state.
 @Suite(.limited(.io), .needs(.sandbox)) struct SealScriptTests {
   private func sandbox() throws -> NodeSandbox {
     let sandbox = try NodeSandbox()
@@ -27,8 +27,7 @@ import Testing
     try sandbox.takeCalls().filter { !$0.hasPrefix("systemctl is-active") }
   }
 
-  /// These files are specific to one VM, so they must be removed before its disk becomes a backing
-  /// file for other VMs.
+  /// The files of one VM, which must be removed before its disk becomes a prepared layer.
   private static let vmSpecificFiles = [
     "etc/ssh/ssh_host_ed25519_key", "etc/ssh/ssh_host_ed25519_key.pub",
     "var/lib/cloud/instances/c-n-1/user-data.txt", "var/lib/cloud/data/result.json",
@@ -44,7 +43,8 @@ import Testing
     "root/.ssh/authorized_keys", "etc/modules-load.d/dcosforge-overlay.conf",
   ]
 
-  @Test func turningADiskIntoABackingImageRemovesOnlyVMSpecificFilesAndPowersOffTheVM() async throws
+  @Test func turningADiskIntoAPreparedLayerRemovesOnlyVMSpecificFilesAndPowersOffTheVM()
+    async throws
   {
     let sandbox = try sandbox()
     for _ in 1...2 {
@@ -60,9 +60,8 @@ import Testing
     }
   }
 
-  /// Sealing turns a VM's disk into a backing file for other VMs, which could read any secret left
-  /// in its freed blocks.
-  @Test func turningADiskIntoABackingImageOverwritesSecretsBeforeDeletingThem() async throws {
+  /// Other VMs could read any secret left in the layer's freed blocks.
+  @Test func turningADiskIntoAPreparedLayerOverwritesSecretsBeforeDeletingThem() async throws {
     let sandbox = try sandbox()
     let secrets = [
       "etc/ssh/ssh_host_ed25519_key", "var/lib/cloud/instances/c-n-1/user-data.txt",
@@ -80,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func turningADiskIntoABackingImageRemovesCloudInitsSymlinkWithoutFollowingIt() async throws
+  @Test func turningADiskIntoAPreparedLayerRemovesCloudInitsSymlinkWithoutFollowingIt() async throws
   {
     let sandbox = try sandbox()
     try FileManager.default.createSymbolicLink(
@@ -92,7 +91,7 @@ import Testing
   }
 
   @Test(arguments: ["opt/mesosphere/active", "opt/mesosphere/x"])
-  func turningADiskIntoABackingImageIsRefusedIfTheNodeHasDCOSFiles(_ trace: String) async throws {
+  func turningADiskIntoAPreparedLayerIsRefusedIfTheNodeHasDCOSFiles(_ trace: String) async throws {
     let sandbox = try sandbox()
     try sandbox.write(trace, "x")
     let result = try await sandbox.run(NodeTask.seal.script)
@@ -102,7 +101,7 @@ import Testing
     #expect(try changes(sandbox) == [])
   }
 
-  @Test func turningADiskIntoABackingImageFailsWhenPowerOffCannotBeScheduled() async throws {
+  @Test func turningADiskIntoAPreparedLayerFailsWhenPowerOffCannotBeScheduled() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/systemd-run", "exit 1\n")
     let result = try await sandbox.run(NodeTask.seal.script)

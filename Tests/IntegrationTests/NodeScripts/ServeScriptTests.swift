@@ -6,8 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the container that serves DC/OS's files from the bootstrap node, and the
-/// script that fetches them.
+/// Tests of the bootstrap node's container that serves DC/OS's files, and of fetching them.
 @Suite(.limited(.io), .needs(.sandbox)) struct ServeScriptTests {
   private let sandbox: InstallSandbox
 
@@ -117,8 +116,7 @@ import Testing
     #expect(try await fault(script()).summary == "no generated DC/OS files to serve")
   }
 
-  /// Another web server responds on nginx's port, so a successful HTTP status does not prove that
-  /// the right files are served.
+  /// Another web server may respond on the port, so a successful HTTP status proves nothing.
   @Test func startingNginxFailsWhenItsPortServesADifferentDCOSInstallScript() async throws {
     try sandbox.node.write("tmp/other/dcos_install.sh", "echo other\n")
     let result = try await sandbox.node.run(

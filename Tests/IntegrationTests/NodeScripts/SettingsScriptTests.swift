@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the scripts that change a node's authorized keys and DNS resolvers.
+/// Tests of the scripts that change a node's authorized keys and DNS resolvers.
 @Suite(.limited(.io), .needs(.sandbox)) struct SettingsScriptTests {
   private let node = Samples.name("lxb001")
   private let file = "root/.ssh/authorized_keys"
@@ -53,7 +53,7 @@ import Testing
   @Test func authorizedKeyIsRevokedEvenWhenTheNodesDiskIsFull() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/cp", "echo 'No space left on device' >&2; exit 1\n")
-    await #expect(throws: ForgeError.self) { _ = try await edit(sandbox) }
+    await expectError(.step, "No space left on device") { _ = try await edit(sandbox) }
     #expect(sandbox.read(file) == lines.joined(separator: "\n").replacing("no-pty", with: "#o-pty"))
   }
 
@@ -61,7 +61,7 @@ import Testing
   {
     let sandbox = try sandbox()
     try sandbox.write(file, lines[1])
-    await #expect(throws: ForgeError.self) { _ = try await edit(sandbox) }
+    await expectError(.step, "lacks the cluster's key") { _ = try await edit(sandbox) }
     #expect(sandbox.read(file) == lines[1])
   }
 

@@ -7,8 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the proxy, custom CA certificates and user-supplied scripts on a sandboxed
-/// node.
+/// Tests of the proxy, custom CA certificates and user-supplied scripts on a sandboxed node.
 @Suite(.limited(.io), .needs(.sandbox, .openssl)) struct SiteScriptTests {
   private static let proxy = "http://jo:p%40ss@proxy:3128"
   private static let dropIn = "etc/systemd/system/docker.service.d/dcosforge-proxy.conf"
@@ -55,8 +54,7 @@ import Testing
     #expect(try sandbox.takeCalls().contains("systemctl restart docker.service"))
   }
 
-  /// The certificates `a`, `b` and `own` have the same subject, and therefore the same OpenSSL
-  /// hash. `own` is installed by hand.
+  /// `a`, `b` and `own` share a subject, and thus an OpenSSL hash. `own` is installed by hand.
   @Test func mesosTrustsConfiguredCertificatesAndKeepsManuallyAddedOnes() async throws {
     let (sandbox, first) = try await prepared()
     var preparation = first

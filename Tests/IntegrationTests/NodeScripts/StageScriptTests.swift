@@ -7,8 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover unpacking DC/OS's packages on a node in advance (staging), and installing from
-/// the staged files.
+/// Tests of staging DC/OS's packages on a node, and of installing from the staged files.
 @Suite(.limited(.io), .needs(.sandbox)) struct StageScriptTests {
   private static let bootstrapID = id(of: "b")
   private static let listID = id(of: "c")
@@ -17,8 +16,7 @@ import Testing
   private static let packages = ["java--1", "mesos--2", "pkgpanda--3"]
   private static let configuration = ["custom-check-bins--4", "dcos-config--setup_5"]
 
-  /// This stand-in contains the lines of the real `dcos_install.sh` that are parsed by the script
-  /// that pre-unpacks DC/OS's packages.
+  /// The lines of the real `dcos_install.sh` that the staging script parses.
   private static let installer = """
     #!/bin/bash
     cat <<'EOF' > "/etc/mesosphere/setup-flags/cluster-package-list"
@@ -136,7 +134,9 @@ import Testing
   }
 
   @Test func interruptedPreUnpackingOfPackagesIsRedoneOnNextRun() async throws {
-    await #expect(throws: ForgeError.self) { try await stage(before: "sync() { exit 137; }") }
+    await expectError(.step, "staging packages failed with status 137") {
+      try await stage(before: "sync() { exit 137; }")
+    }
     #expect(entries("\(Self.stage)/packages") == Self.packages && node.read(Self.manifest) == nil)
     #expect(try await PrepareFixtures.facts(node).dcos == .absent)
     try node.write("\(Self.stage)/packages/java--1/file", "")
@@ -144,8 +144,7 @@ import Testing
     #expect(node.read("\(Self.stage)/packages/java--1/file") == "java--1\n")
   }
 
-  /// When the installation is killed, `/opt/mesosphere` already contains the pre-unpacked packages,
-  /// but dcos-setup is not enabled yet.
+  /// At the kill, `/opt/mesosphere` has the staged packages, but dcos-setup is not enabled yet.
   @Test func installKilledAfterMovingPreUnpackedPackagesSucceedsWhenRunAgain() async throws {
     _ = try await stage()
     try sandbox.setStubBehavior("kill -9 $PPID; sleep 0.5")

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run the scripts that configure and read time synchronization in a sandbox.
+/// Tests of the scripts that configure and read time synchronization.
 @Suite(.limited(.io), .needs(.sandbox)) struct TimeScriptTests {
   private static let node = Samples.name("lxzk01")
   private static let image = """
@@ -119,9 +119,8 @@ import Testing
 
   // MARK: reading
 
-  /// Each case has the kernel's clock reading, the output of `chronyc` and the expected record. The
-  /// kernel's reading consists of the state, the status bits and the estimated error in
-  /// microseconds.
+  /// Kernel readings, each with the output of `chronyc` and the expected record. A reading is the
+  /// state, the status bits and the estimated error in microseconds.
   static let readings: [(kernel: String, chronyc: String, reading: ClockRecord)] = [
     (
       "0 8193 1523", "0A010108,10.1.1.8,11,1,0,0,0,0,0,0,0,0,0,Normal",

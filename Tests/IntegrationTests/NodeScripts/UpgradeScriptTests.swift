@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover the scripts that upgrade DC/OS on a node, with a stub in place of pkgpanda.
+/// Tests of the scripts that upgrade DC/OS on a node, with a stub in place of pkgpanda.
 @Suite(.limited(.io), .needs(.sandbox)) struct UpgradeScriptTests {
   private static let script = """
     #!/bin/bash
@@ -19,8 +19,7 @@ import Testing
     pkgpanda fetch --repository-url=\(InstallSandbox.url) dcos-metadata--2 mesos--2 >/dev/null
     pkgpanda activate --no-block dcos-metadata--2 mesos--2 >/dev/null
     """
-  /// This pkgpanda stub stores packages as directories and activates them by replacing symbolic
-  /// links.
+  /// A pkgpanda stub that keeps packages as directories and activates them by symbolic links.
   private static let packageManager = """
     cd /opt/mesosphere
     echo "pkgpanda $*" >>/var/stub/calls
@@ -143,8 +142,7 @@ import Testing
     #expect(sandbox.runs.count == 1)
   }
 
-  /// Until the upgrade is verified, the node's record of what is installed must not match any
-  /// cluster file, so that the node does not count as up to date.
+  /// Until the upgrade is verified, the node must not count as up to date with any cluster file.
   @Test func installationRecordSaysUnfinishedUntilUpgradeEnds() async throws {
     var begin = upgrade
     begin.part = .begin
@@ -156,8 +154,7 @@ import Testing
     #expect(noted == upgrade.inputs + "\n")
   }
 
-  /// The tasks that an agent ran before the first upgrade attempt stay recorded until the upgrade
-  /// ends or they have been reported.
+  /// The tasks stay recorded until the upgrade ends or they have been reported.
   @Test func retriedAgentUpgradeKeepsListOfTasksRecordedByFirstAttempt() async throws {
     var begin = upgrade
     begin.part = .begin
@@ -184,8 +181,8 @@ import Testing
     #expect(try await run(before: "").get().changed)
   }
 
-  /// The test simulates a power cut between two renames. `bin` and `environment.export` are
-  /// missing, and half of the active packages are new.
+  /// The power cut falls between two renames. `bin` and `environment.export` are missing, and half
+  /// of the active packages are new.
   @Test func upgradeFinishesAPackageActivationThatAPowerCutInterrupted() async throws {
     let cut = """
       cd /opt/mesosphere; mv bin bin.old; mv environment.export environment.export.old
@@ -204,8 +201,7 @@ import Testing
 
     """
 
-  /// The test simulates a power cut after the new packages were activated. DC/OS's upgrade script
-  /// would refuse to run on the new version.
+  /// After a power cut at this point, DC/OS's upgrade script would refuse the new version.
   @Test func upgradeWhosePackagesAreAlreadyActiveStartsServicesAndChangesNothingElse() async throws
   {
     #expect(
@@ -214,7 +210,7 @@ import Testing
     #expect(try sandbox.node.takeCalls().contains("systemctl start --no-block"))
   }
 
-  /// The test simulates a power cut before the activated or fetched packages were flushed to disk.
+  /// The power cut comes before the activated or fetched packages were flushed to disk.
   @Test func packageActivationAndFetchAreRepeatedIfPowerCutMayHaveLostData() async throws {
     let torn = "rm -f /var/lib/dcosforge/*.status; touch /var/lib/dcosforge/dcosforge-"
     let before = Self.activateOldPackages + Self.activateNewPackages + torn + "upgrade.key\n"

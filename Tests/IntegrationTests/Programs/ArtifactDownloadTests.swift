@@ -11,17 +11,13 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests download files with the real curl from a local web server.
+/// Tests of downloads with the real curl from a local web server.
 @Suite(.limited(.io), .needs(.curl, .python), .timeLimit(.minutes(5))) struct ArtifactDownloadTests
 {
-  /// This web server serves one file, and the URL path selects its behavior.
-  ///
-  /// - `/slow` pauses in the middle of the file.
-  /// - `/held` also pauses there, but first waits until `releaseFile` exists.
-  /// - `/cut` ends the response in the middle.
-  /// - `/ranges` supports byte ranges, and sends at most a third of the file per request.
-  ///
-  /// `requests` lists the byte offset at which each response started.
+  /// A web server for one file, whose behavior the URL's path selects. `/slow` pauses in the middle
+  /// of the file, and `/held` also pauses there, but first waits until `releaseFile` exists. `/cut`
+  /// ends the response in the middle. `/ranges` supports byte ranges, and sends at most a third of
+  /// the file per request. `requests` lists the byte offset at which each response started.
   private final class Server: Sendable {
     private static let program = #"""
       import hashlib, http.server, os, re, sys, time
@@ -158,8 +154,7 @@ import Testing
     #expect(try parts().isEmpty)
   }
 
-  /// The cases cover servers with and without range support, and partial files with an outdated
-  /// ETag and with none.
+  /// The server may or may not support ranges, and the partial file has an outdated ETag or none.
   @Test(arguments: ["/ranges", "/plain"], ["old", nil])
   func partialDownloadOfOlderFileVersionIsDiscarded(_ page: String, _ tag: String?) async throws {
     let server = try await Server(serving: new)

@@ -9,7 +9,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests check the errors of downloads that use the real curl.
+/// Tests of the errors of downloads with the real curl.
 @Suite(.limited(.io)) struct ArtifactsTests {
   @Test(.needs(.curl)) func downloadErrorDoesNotRevealPasswordInURL() async throws {
     let port = try SSHServer.closedPort()

@@ -9,7 +9,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests check the cluster file's JSON Schema with an independent validator.
+/// Tests of the cluster file's JSON Schema with an independent validator.
 @Suite(.limited(.cpu)) struct ClusterFileSchemaTests {
   @Test(.needs(.pythonJSONSchema))
   func pythonValidatorAcceptsValidAndRejectsInvalidClusterFiles() async throws {

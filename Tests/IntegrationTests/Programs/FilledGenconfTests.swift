@@ -8,8 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests parse `config.yaml`, after dcosforge has added its derived values, in the same way
-/// as DC/OS would.
+/// Tests that parse `config.yaml` with its derived values as DC/OS would.
 @Suite(.limited(.cpu)) struct FilledGenconfTests {
   @Test(.needs(.pythonYAML))
   func pyYAMLReadsBothTheOperatorsAndDcosforgesAddedValuesFromConfigYAML() async throws {
@@ -28,7 +27,7 @@ import Testing
   }
 }
 
-/// This helper parses YAML with PyYAML, the parser that DC/OS uses.
+/// A reader that uses PyYAML, as DC/OS does.
 private enum PythonYAMLReader {
   /// Returns each top-level value of the document, encoded as JSON.
   static func read(_ text: String) async throws -> [String: String] {

@@ -2,7 +2,6 @@ import ForgeSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -12,21 +11,21 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
+@testable import ForgeWorkflows
 
-/// This fake cluster has two sandboxed agents whose packages are laid out as in DC/OS. All other
-/// nodes are unreachable.
+/// A fake cluster in which only two sandboxed agents, with packages as in DC/OS, are reachable.
 final class PackagedCluster: RemoteShell {
-  /// Unsynchronized access is safe because only one script at a time runs in each sandbox.
+  /// The sandboxes, which need no lock because only one script at a time runs in each.
   nonisolated(unsafe) private let sandboxes: [NodeName: NodeSandbox]
   let scratch: Scratch
-  /// This lists the names of the packages that were copied from a node, in order.
+  /// The names of the packages that were copied from a node, in order.
   let copied = Locked<[String]>([])
-  /// If a package name is set, the connection breaks while that package is being copied.
+  /// The package during whose copy the connection breaks.
   let disconnectsAtPackage = Locked<String?>(nil)
 
   static let secret = "planted-secret"
 
-  /// This script creates a fake DC/OS installation. Its generator prints the inputs that the real
+  /// A script that creates a fake DC/OS installation. Its generator prints the inputs that the real
   /// one reads, and copies the artifacts as the real one does.
   private static let installation = #"""
     set -e; cd /opt; mkdir -p mesosphere/{packages,active,etc} /etc/mesosphere/roles

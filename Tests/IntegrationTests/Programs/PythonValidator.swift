@@ -3,9 +3,9 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// This helper validates documents with Python's `jsonschema` package.
+/// A validator that uses Python's `jsonschema` package.
 enum PythonValidator {
-  /// Returns one value per document, which is true if the document conforms to the schema.
+  /// Returns whether each document conforms to the schema.
   static func evaluate(_ documents: [String], by schema: String) async throws -> [Bool] {
     let script = """
       import json, sys, jsonschema

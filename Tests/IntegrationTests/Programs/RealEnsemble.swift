@@ -8,14 +8,11 @@ import SystemPackage
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// This fixture runs a real ZooKeeper ensemble on three masters, each in its own network and mount
-/// namespace.
+/// A real ZooKeeper ensemble on three masters, each in its own network and mount namespace.
 ///
 /// ZooKeeper (Debian's package), the network and iptables are real, and Exhibitor is the lab's
-/// stand-in. Nothing outside the namespaces is changed.
-///
-/// All processes end when this object is deallocated or the test process exits. The first process
-/// of the PID namespace exits when its standard input closes, which kills all the others.
+/// stand-in. Nothing outside the namespaces is changed. On deallocation or when the tests exit, the
+/// standard input of the PID namespace's first process closes, which ends all its processes.
 final class RealEnsemble {
   private let scratch: Scratch
   private let world: pid_t
@@ -26,7 +23,7 @@ final class RealEnsemble {
 
   private static let release = ProjectTree.root + "/lab/release"
 
-  /// This is true if the tests run as root and ZooKeeper, iptables and nsenter are installed.
+  /// Whether the tests run as root and ZooKeeper, iptables and nsenter are installed.
   static let isAvailable: Bool = {
     let needed = [
       "/usr/share/java/zookeeper.jar", "/usr/sbin/iptables", "/usr/bin/nsenter",
@@ -72,7 +69,6 @@ final class RealEnsemble {
     kill(world, SIGKILL)
   }
 
-  /// Runs a script on a master in the same way as dcosforge does.
   func run(_ script: String, on master: NodeName) async throws -> CommandResult {
     try await LocalProgram.run(command(on: master), input: script)
   }

@@ -9,12 +9,12 @@ import Testing
 @testable import ForgeSupport
 @testable import ForgeTestHosts
 @testable import ForgeTestHypervisors
+@testable import ForgeTestSamples
 
 private let environment = ProcessInfo.processInfo.environment
 
-/// These tests cover behavior that only a real libvirtd and QEMU show. They run only if
-/// `DCOSFORGE_TEST_LIBVIRT_URI` is set. `DCOSFORGE_TEST_LIBVIRT_KERNEL` names a kernel on the
-/// hypervisor. Each test creates objects under its own names and removes them afterward.
+/// Tests of behavior that only a real libvirtd and QEMU show. Each creates objects under its own
+/// names and removes them. `DCOSFORGE_TEST_LIBVIRT_KERNEL` names a kernel on the hypervisor.
 @Suite(.serialized, .enabled(if: environment["DCOSFORGE_TEST_LIBVIRT_URI"] != nil))
 struct RealLibvirtTests {
   private let backEnd = HypervisorBackEnd.real(environment["DCOSFORGE_TEST_LIBVIRT_URI"] ?? "")
@@ -140,7 +140,7 @@ struct RealLibvirtTests {
       #expect(try await world.hypervisor.poolContents(uuid: pool.uuid) == nil)
       // A directory that cannot be read must not be treated as empty.
       try FileManager.default.createSymbolicLink(atPath: pool.path, withDestinationPath: pool.path)
-      await #expect(throws: ForgeError.self) {
+      await expectError(.hypervisor, "symbolic links") {
         try await world.hypervisor.removePool(uuid: pool.uuid) { _ in true }
       }
       #expect(try await world.hypervisor.pools().contains { $0.uuid == pool.uuid })
@@ -156,9 +156,8 @@ struct RealLibvirtTests {
     }
   }
 
-  /// An earlier run was killed while inspecting an existing directory, and left behind the libvirt
-  /// pool that it had opened for that purpose. The next run must not take that pool as proof that
-  /// the directory is the cluster's.
+  /// A killed run left behind the pool that it had opened to inspect an existing directory. The
+  /// next run must not take that pool as proof that the directory is the cluster's.
   @Test(.timeLimit(.minutes(5)), arguments: [true, false])
   func existingPoolDirectoryIsNeverDeletedAndIsRefusedIfNotEmpty(isUsed: Bool) async throws {
     try await backEnd.inWorld { world in
@@ -234,7 +233,7 @@ struct RealLibvirtTests {
     }
   }
 
-  /// This Python script forwards connections from one Unix socket to another until it is killed.
+  /// A Python script that forwards connections from one Unix socket to another.
   private static let proxy = """
     import os, socket, sys, threading
     listen, target = sys.argv[1:3]
@@ -281,7 +280,7 @@ struct RealLibvirtTests {
     #expect(error?.disposition == .retry)
   }
 
-  /// This test assumes that libvirtd runs on the same machine as the tests.
+  /// libvirtd must run on the same machine as the tests.
   @Test func hostFactsMatchKernelsCPUAndMemoryFigures() async throws {
     try await backEnd.inWorld { world in
       let host = try await world.hypervisor.host()

@@ -6,14 +6,12 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 
-/// These tests run the quorum check against a real ZooKeeper ensemble. They take half a minute, so
-/// they run only when `DCOSFORGE_TEST_LARGE` is set.
+/// Tests of the quorum check against a real ZooKeeper ensemble, which take half a minute.
 @Suite(
   .enabled(if: RealEnsemble.isAvailable),
   .enabled(if: TestSize.isLarge, "slow: make test-long"), .serialized)
 struct RealQuorumTests {
-  /// Polls the ensemble until the quorum check passes or the attempts run out, and returns the
-  /// check's state after each attempt.
+  /// Polls until the check passes or the attempts run out, and returns the state after each.
   private func feed(
     _ gate: inout QuorumGate, _ ensemble: RealEnsemble, attempts: Int
   ) async throws -> [QuorumGate.State] {

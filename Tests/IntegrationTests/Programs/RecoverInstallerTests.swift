@@ -11,8 +11,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests run `recover-installer` with the real node script, tar and xz, and then run the
-/// recovered installer.
+/// Tests of `recover-installer` with the real node script, tar and xz, and of its result.
 @Suite(.limited(.io), .needs(.sandbox, .xz)) struct RecoverInstallerTests {
   private let cluster: PackagedCluster
 
@@ -96,8 +95,7 @@ import Testing
     #expect(try await cluster.recover(acceptingRisk: true).contains("mesos/etc/flags"))
   }
 
-  /// `cp -a` preserves old timestamps, which makes added files and logs look like part of the
-  /// package.
+  /// `cp -a` keeps old timestamps, which makes added files and logs look like part of the package.
   @Test func recoveryDetectsAddedFilesWithOldTimestamps() async throws {
     try await cluster.on(
       "lxb001",

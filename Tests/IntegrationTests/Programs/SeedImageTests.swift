@@ -6,6 +6,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
+@testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
 @Suite(.limited(.io), .serialized, .needs(.xorriso)) struct SeedImageTests {
@@ -51,7 +52,9 @@ import Testing
     let scratch = try Scratch()
     defer { withExtendedLifetime(scratch) {} }
     _ = try await SeedImage.build(files, in: scratch.path)
-    await #expect(throws: ForgeError.self) {
+    await expectError(
+      .hypervisor, "cannot write a cloud-init seed image to the temporary directory"
+    ) {
       try await SeedImage.build(["no/such/folder": ""], in: scratch.path)
     }
     #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path).isEmpty)

@@ -11,7 +11,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover state directories and state files that another user owns.
+/// Tests of state directories and state files that another user owns.
 @Suite(.limited(.cpu)) struct StateDirectoryTests {
   @Test(.needs(.root)) func stateDirectoryOfAnotherUserIsRejectedWithOwnersName() throws {
     let scratch = try Scratch()

@@ -1,7 +1,6 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeGenconf
@@ -11,7 +10,6 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
@@ -19,8 +17,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// This suite writes the files in `Released/Recorded/`, against which later versions are tested.
+/// The writer of the files in `Released/Recorded/`, against which later versions are tested.
 /// `DCOSFORGE_RECORD_RELEASE=COMMIT` records this checkout as a new release. The value
 /// `COMMIT=EXECUTABLE` records only the interface of an earlier release's executable, which is
 /// needed after a command line is added to `ReleasedInterfaceTests`.

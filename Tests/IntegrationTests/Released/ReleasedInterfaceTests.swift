@@ -8,9 +8,8 @@ import Testing
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
-/// These tests check that scripts written for an earlier release keep working. ``ReleaseRecorder``
-/// adds each release's commands, options, exit codes and output fields to
-/// `Released/Recorded/interface.txt`.
+/// Tests that scripts written for an earlier release keep working. ``ReleaseRecorder`` adds each
+/// release's commands, options, exit codes and output fields to `Released/Recorded/interface.txt`.
 @Suite(.limited(.io)) struct ReleasedInterfaceTests {
   private static let calls = [
     "validate -o json", "validate --genconf genconf -o json", "validate -o sarif",
@@ -71,7 +70,7 @@ import Testing
     try tool.write("#!/bin/sh\necho 10.1.1.49\n", to: "genconf/ip-detect")
   }
 
-  /// Returns one line for each dcosforge command, alias, option and listed option value.
+  /// Returns one line for each command, alias, option and listed option value.
   private static func options(of command: [String: Any], _ words: String) -> Set<String> {
     var facts: Set<String> = []
     for argument in command["arguments"] as? [[String: Any]] ?? [] {

@@ -13,11 +13,9 @@ import Testing
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
-/// These tests use the files that an earlier release's `import` and `adopt` wrote on the nodes of a
-/// mock DC/OS 2.1.3 cluster.
+/// Tests of the files that an earlier `import` and `adopt` wrote on mock DC/OS 2.1.3 nodes.
 @Suite(.limited(.cpu)) struct StoredImportTests {
-  /// Runs the current `facts` script on a sandboxed node that has DC/OS and the recorded
-  /// `/var/lib/dcosforge`.
+  /// Runs the `facts` script on a sandboxed node with DC/OS and the recorded `/var/lib/dcosforge`.
   private func facts(
     of node: NodeSpec, _ wanted: WantedCluster, _ release: Release
   ) async throws -> FactsReport {

@@ -12,8 +12,7 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// These tests reach a node through an SSH tunnel to its hypervisor. The tests start their own
-  /// sshd for each of the two.
+  /// Tests that reach a node through an SSH tunnel to its hypervisor, with an sshd for each.
   @Suite(.serialized) struct HostLinkTests {
     private let scratch: Scratch
     private let host: SSHServer
@@ -46,7 +45,7 @@ extension SSHServerTests {
           .shell("echo $SSH_CONNECTION"), timeout: .seconds(60))
         #expect(result.standardOutput.contains("127.0.0.2 \(node.port)"))
         for process in host.sessionProcesses { kill(process, SIGKILL) }
-        await #expect(throws: ForgeError.self) {
+        await expectError(.unreachable, "was lost") {
           _ = try await connection.run(.shell("sleep 30"), timeout: .seconds(60))
         }
       }

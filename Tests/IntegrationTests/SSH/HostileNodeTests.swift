@@ -6,11 +6,11 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
+@testable import ForgeWorld
 
 extension SSHServerTests {
   @Suite(.serialized) struct HostileNodeTests: ConnectionLossTestSupport {
@@ -65,8 +65,7 @@ extension SSHServerTests {
       #expect(error?.category == .timeout)
     }
 
-    /// libssh2 buffers packets that nobody has read. For a channel, it buffers as much data as the
-    /// channel's window allows.
+    /// libssh2 buffers unread packets, for a channel as much as its window allows.
     @Test func connectionFailsWhenUnreadPacketsExceedMemoryLimit() async throws {
       let node = try await HostileNode(HostileResponse.endless.script)
       var settings = SSHSettings()

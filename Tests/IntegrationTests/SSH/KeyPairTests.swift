@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests check that dcosforge and `ssh-keygen` can read each other's key files.
+/// Tests that dcosforge and `ssh-keygen` can read each other's key files.
 @Suite(.limited(.io)) struct KeyPairTests {
   @Test(.needs(.ssh)) func sshKeygenReadsGeneratedPrivateKeyFile() async throws {
     let scratch = try Scratch()

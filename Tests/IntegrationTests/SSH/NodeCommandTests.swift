@@ -1,7 +1,6 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeKeys
 @testable import ForgeLibvirtXML
@@ -9,21 +8,22 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// This fixture is a two-node cluster in which one real local sshd serves both nodes.
+/// A two-node cluster in which one real local sshd serves both nodes.
 struct LoopbackCluster {
   let server: SSHServer
   let spec: ClusterSpec
   let keys: ClusterKeys
   let context: ForgeContext
-  /// Tests put the files that they copy in this directory.
+  /// The directory for the files that tests copy.
   let scratch: Scratch
 
   init() async throws {
@@ -51,14 +51,14 @@ struct LoopbackCluster {
     self.context = context
   }
 
-  /// Runs a command on both nodes and returns each node's result.
+  /// Runs a command on both nodes.
   func run(_ words: [String]) async throws -> [CommandResult] {
     let line = try ShellCommand.commandLine(words)
     return try await Execute(spec, keys: keys, context: context)
       .run(line, on: spec.nodes, timeout: .seconds(60)).map { try $0.get() }
   }
 
-  /// Runs a command line on the first node and passes each line of output to `print`.
+  /// Runs a command line on the first node.
   func stream(
     _ line: String, print: @escaping @Sendable (Execute.Line) -> Void
   ) async throws -> CommandResult.Status {
@@ -81,8 +81,7 @@ struct LoopbackCluster {
     ) { _, _, _ in }
   }
 
-  /// Writes the private key and `known_hosts` to `directory`, and an ssh_config file that refers to
-  /// them.
+  /// Writes the private key, `known_hosts` and an ssh_config that refers to them.
   func clientConfig(in directory: String) throws -> (client: SSHClientConfig, file: String) {
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     try PrivateFile.write(server.user.privateKeyFile.utf8, to: directory + "/id_ed25519")
@@ -100,7 +99,7 @@ struct LoopbackCluster {
   }
 }
 
-/// A shell, ssh or printf could misinterpret each of these arguments.
+/// Arguments that a shell, ssh or printf could misinterpret.
 let hostileWords = [
   "a b", "", "$HOME", "`id`", "$(id)", "'", "\"", "it's \"q\"", "\\", "*", "~", ";", "&&", "|",
   ">x",
@@ -108,7 +107,7 @@ let hostileWords = [
 ]
 
 extension SSHServerTests {
-  /// These tests run `exec` against a real sshd.
+  /// Tests of `exec` against a real sshd.
   @Suite(.serialized) struct ExecuteOverSSHTests {
     @Test func execPassesMultipleArgumentsLiterally() async throws {
       let cluster = try await LoopbackCluster()
@@ -187,8 +186,7 @@ extension SSHServerTests {
     }
   }
 
-  /// These tests run OpenSSH's own programs with the configuration that `dcosforge ssh --config`
-  /// prints.
+  /// Tests of OpenSSH's own programs with the configuration that `ssh --config` prints.
   @Suite struct SSHClientConfigOverSSHTests {
     static let oddDirectories = [
       "plain", "with blanks and 'quotes'", "100% %h %d \"odd\" back\\slash #x ~ ☃",
@@ -255,14 +253,14 @@ extension SSHServerTests {
 
     @Test func sshConfigRejectsKeyPathWithNewlineOrVariable() throws {
       for path in ["/a\nb", "/${HOME}/x"] {
-        #expect(throws: ForgeError.self) {
+        expectError(.configuration, "this path cannot be used in ssh_config") {
           try SSHClientConfig(Samples.spec, userKeyPath: path, knownHostsPath: "/k")
         }
       }
     }
   }
 
-  /// These tests run `cp` against a real sshd.
+  /// Tests of `cp` against a real sshd.
   @Suite(.needs(.sudo)) struct CopyOverSSHTests {
     private func mode(_ path: String) throws -> Int? {
       try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
@@ -337,8 +335,7 @@ extension SSHServerTests {
       #expect(try FileManager.default.contentsOfDirectory(atPath: cluster.scratch.path).isEmpty)
     }
 
-    /// A special file or a dangling link is never replaced, on the node or locally. For a link to a
-    /// regular file, the link stays and the file is replaced.
+    /// Special files and dangling links are never replaced. A link to a regular file stays a link.
     @Test func copyReplacesOnlyRegularFilesAndFollowsSymlinks() async throws {
       let cluster = try await LoopbackCluster()
       let source = cluster.scratch.file("source")

@@ -1,7 +1,6 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeState
@@ -9,9 +8,10 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
+@testable import ForgeWorkflows
 
 extension SSHServerTests {
-  /// These tests run local script files on nodes through a real sshd.
+  /// Tests that run local script files on nodes through a real sshd.
   @Suite(.serialized) struct ScriptOverSSHTests {
     private func run(
       _ script: String, _ arguments: [String] = [], input: String? = nil
@@ -64,10 +64,9 @@ extension SSHServerTests {
     }
   }
 
-  /// These tests run `cp -r` against a real sshd.
+  /// Tests of `cp -r` against a real sshd.
   @Suite(.needs(.sudo)) struct CopyDirectoriesTests {
-    /// Returns one line for each path below the directory, with its mode and its content or link
-    /// target.
+    /// Returns a line for each path below the directory, with its mode and content or link target.
     private func content(_ directory: String) throws -> [String] {
       let files = FileManager.default
       return try files.subpathsOfDirectory(atPath: directory).sorted().map { path in
@@ -144,8 +143,8 @@ extension SSHServerTests {
       #expect(!FileManager.default.fileExists(atPath: cluster.scratch.file("much")))
     }
 
-    /// An archive from a node is untrusted. Unpacking it must not write outside the target or
-    /// create special files.
+    /// A node's archive is untrusted, and must not write outside the target or create special
+    /// files.
     @Test func directoryDownloadRejectsSpecialFileAndLeavesNothing() async throws {
       let cluster = try await LoopbackCluster()
       let directory = cluster.scratch.file("evil")

@@ -8,10 +8,11 @@ import Testing
 @testable import ForgeSSH
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
+@testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// These tests cover logins through the user's own `ssh` program. `RemoteShellContractTests` covers
-/// commands and file transfers.
+/// Tests of logins through the user's own `ssh`. `RemoteShellContractTests` covers commands and
+/// file transfers.
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct OpenSSHTests {
   private let server: SSHServer
 

@@ -13,7 +13,7 @@ import Testing
 extension RemoteShellBackEnd {
   static let all = [real, openSSH]
 
-  /// This back end connects to a real sshd on the loopback interface with libssh2.
+  /// A back end that connects to a real sshd with libssh2.
   static let real = RemoteShellBackEnd(testDescription: "sshd") { body in
     let server = try await SSHServer()
     let endpoint = try server.endpoint()
@@ -26,7 +26,7 @@ extension RemoteShellBackEnd {
         breakConnections: { killSessions(of: server) }))
   }
 
-  /// This back end connects to a real sshd through the `ssh` program.
+  /// A back end that connects to a real sshd through the `ssh` program.
   static let openSSH = RemoteShellBackEnd(testDescription: "OpenSSH") { body in
     let server = try await SSHServer()
     var endpoint = try server.endpoint()
@@ -57,7 +57,7 @@ extension RemoteShellBackEnd {
 }
 
 extension SSHServerTests {
-  /// These tests check the contract of ``RemoteShell`` against a real sshd.
+  /// Tests of the ``RemoteShell`` contract against a real sshd.
   @Suite(.serialized) struct RemoteShellContractTests {
     @Test(arguments: RemoteShellBackEnd.all)
     func runReturnsExitStatusAndOutput(_ backEnd: RemoteShellBackEnd) async throws {
@@ -74,8 +74,7 @@ extension SSHServerTests {
       try await RemoteShellContract.connectReportsSilentAddressAsUnreachable(on: backEnd)
     }
 
-    /// This test covers only the libssh2 back end. The OpenSSH back end uses its own known_hosts
-    /// file, so `OpenSSHTests` tests it with a wrong host key.
+    /// The OpenSSH back end uses its own known_hosts file, so `OpenSSHTests` covers it instead.
     @Test func wrongHostKeyFailsWithoutRetry() async throws {
       try await RemoteShellContract.wrongHostKeyFailsWithoutRetry(on: .real)
     }

@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// These tests run commands through a real sshd.
+  /// Tests that run commands through a real sshd.
   @Suite(.serialized) struct SSHCommandTests {
     @Test func commandReturnsExitStatusStdoutAndStderr() async throws {
       let server = try await SSHServer()
@@ -83,8 +83,7 @@ extension SSHServerTests {
       #expect(result.standardError.utf8.count == megabytes << 20)
     }
 
-    /// Unread output must stay on the node, so that local memory use is bounded whatever a command
-    /// prints.
+    /// Unread output must stay on the node, so that local memory use is bounded.
     @Test func slowReaderAppliesBackpressureToRemoteCommand() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()

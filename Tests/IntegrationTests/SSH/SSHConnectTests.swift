@@ -17,7 +17,7 @@ extension SSHReactor {
 }
 
 extension SSHServerTests {
-  /// These tests cover connecting and logging in, up to the first command.
+  /// Tests of connecting and logging in, up to the first command.
   @Suite(.serialized) struct SSHConnectTests {
     private func failure(
       _ endpoint: NodeEndpoint, timeout: Duration = .seconds(60),
@@ -112,7 +112,7 @@ extension SSHServerTests {
       #expect(error.observed.contains("invalid port"))
     }
 
-    /// Each case is a way in which a peer that is not a working sshd can behave.
+    /// The behavior of a peer that is not a working sshd.
     enum Peer: CaseIterable {
       case silent, closing, closingAfterBanner, web, binary, endless, slowBanner, banner, badPackets
 
@@ -210,8 +210,6 @@ extension SSHServerTests {
       }
     }
 
-    /// A connection that is queued behind silent peers must still have its full timeout when its
-    /// handshake starts.
     @Test func timeQueuedForHandshakeDoesNotCountTowardTimeout() async throws {
       let silent = try Listener()
       defer { silent.close() }
@@ -282,8 +280,7 @@ extension SSHServerTests {
       }
     }
 
-    /// Only a limited number of handshakes run at once. A canceled connection passes its turn to
-    /// the next in the queue, which may be canceled at the same time.
+    /// A canceled connection passes its turn to the next, which may be canceled at the same time.
     @Test func canceledConnectionsStopCountingTowardLimitOnConcurrentHandshakes() async throws {
       let silent = try Listener()
       defer { silent.close() }

@@ -12,7 +12,7 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// These tests cover commands that are ended by a timeout, by cancellation or by a lost node.
+  /// Tests of commands that end by a timeout, by cancellation or by a lost node.
   @Suite(.serialized) struct SSHEndingTests: ConnectionLossTestSupport {
     @Test func timeoutKillsRemoteCommandAndReportsItsLastOutput() async throws {
       let server = try await SSHServer()
@@ -60,8 +60,7 @@ extension SSHServerTests {
         try await connection.execute("echo on", timeout: .seconds(60)).standardOutput == "on\n")
     }
 
-    /// Starts `call`, cancels it once `isBlocked` returns true, and returns the error that the call
-    /// throws.
+    /// Starts `call`, cancels it once it is blocked, and returns its error.
     private func cancelled<Value: Sendable>(
       _ call: @escaping @Sendable () async throws -> Value, once isBlocked: () async throws -> Bool
     ) async throws -> (any Error)? {

@@ -10,10 +10,8 @@ import Testing
 @testable import ForgeTestSandboxes
 
 extension SSHServerTests {
-  /// These tests cover logging in with the user's own key file, and how `adopt` then downloads the
-  /// host key and authorizes the cluster's key.
+  /// Tests of logging in with the user's own key file, and of what `adopt` then does with keys.
   @Suite(.serialized) struct SSHIdentityTests {
-    /// Generates a private key file with `ssh-keygen` and returns its path.
     private func keyFile(_ scratch: Scratch, _ options: [String]) async throws -> String {
       let path = scratch.file("id")
       _ = try await Programs.openSSH("ssh-keygen", ["-q", "-f", path] + options)
@@ -58,8 +56,7 @@ extension SSHServerTests {
       #expect(open?.advice.contains("chmod 600") == true)
     }
 
-    /// sshd runs in its own mount namespace, with temporary directories mounted over `/etc/ssh` and
-    /// `~/.ssh`.
+    /// sshd has its own mount namespace, with temporary directories over `/etc/ssh` and `~/.ssh`.
     @Test(.needs(.root, .namespaces))
     func adoptionDownloadsHostKeyAndAuthorizesClusterKey() async throws {
       let scratch = try Scratch()

@@ -10,8 +10,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests check that dcosforge recognizes sshd's `PerSourcePenalties` throttling and avoids
-/// triggering it.
+/// Tests that dcosforge recognizes sshd's `PerSourcePenalties` and avoids triggering them.
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHPenaltyTests {
   private let server: SSHServer
 

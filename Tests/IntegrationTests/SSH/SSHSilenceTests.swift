@@ -7,8 +7,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes
 
-/// These tests cover SSH connections and remote commands that stop responding, which takes several
-/// seconds to detect.
+/// Tests of connections and commands that stop responding, which takes seconds to detect.
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5)))
 struct SSHSilenceTests: ConnectionLossTestSupport {
   @Test func timedOutCommandThatIgnoresSIGHUPIsKilled() async throws {
@@ -31,8 +30,7 @@ struct SSHSilenceTests: ConnectionLossTestSupport {
     #expect(await eventually { !isAlive(pid) })
   }
 
-  /// Returns a connection that has been idle for longer than its silence timeout of `limit`
-  /// seconds, or nil if the connection did not survive.
+  /// Returns a connection idle for longer than its silence limit in seconds, or nil if it broke.
   private func idleConnection(to server: SSHServer, limit: Int) async throws -> SSHConnection? {
     var settings = SSHSettings()
     settings.keepaliveInterval = .seconds(2)

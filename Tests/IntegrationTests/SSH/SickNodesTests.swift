@@ -2,25 +2,25 @@ import ForgeSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Each case is a way in which a node can fail to run a command over SSH.
+/// A way in which a node can fail to run a command over SSH.
 private enum NodeFault: Int, CaseIterable {
   case refusing = 1
   case silent, closing, sendingGarbage, foreign, hanging, endless
 
-  /// Returns text that the error from `dcosforge exec` must contain for a node with this fault.
+  /// Returns text that the error from `exec` must contain for a node with this fault.
   func words(timeout: Duration) -> String {
     switch self {
     case .refusing: "Connection refused"
@@ -33,7 +33,7 @@ private enum NodeFault: Int, CaseIterable {
     }
   }
 
-  /// This is true if a real sshd accepts the node's connections.
+  /// Whether a real sshd accepts the node's connections.
   var hasServer: Bool {
     switch self {
     case .foreign, .hanging, .endless: true
@@ -41,8 +41,7 @@ private enum NodeFault: Int, CaseIterable {
     }
   }
 
-  /// This closure handles connections in place of sshd. It is nil if the node has a real sshd or no
-  /// listener at all.
+  /// The handler of connections in place of sshd, or nil for a real sshd or no listener.
   var peer: (@Sendable (Int32) -> Void)? {
     switch self {
     case .silent: return { _ in }
@@ -64,15 +63,12 @@ private enum NodeFault: Int, CaseIterable {
 }
 
 extension SSHServerTests {
-  /// These tests run one command concurrently on many nodes, some of which are faulty.
+  /// Tests that run one command concurrently on many nodes, some of which are faulty.
   @Suite(.serialized) struct SickNodesTests {
-    /// `DCOSFORGE_TEST_LARGE` raises the number of nodes to 1,000.
     private static let count = TestSize.isLarge ? 1000 : 70
     private static let faultyCount = TestSize.isLarge ? 100 : 14
 
-    /// This shell command hangs on the nodes that simulate a hang, prints endlessly on those that
-    /// simulate endless output, and prints `fine` elsewhere. It tells the nodes apart by their
-    /// address.
+    /// A command that hangs, prints endlessly or prints `fine`, depending on the node's address.
     private static let command = """
       case $SSH_CONNECTION in
         *' 127.\(NodeFault.hanging.rawValue).'*) exec sleep 600;;
@@ -81,9 +77,8 @@ extension SSHServerTests {
       echo fine
       """
 
-    /// Returns a mix of healthy and faulty nodes. The nodes that need an sshd each have their own
-    /// address and are spread over `servers`. Several servers are needed because sshd accepts
-    /// connections one at a time, and the kernel queues only 128.
+    /// Returns a mix of healthy and faulty nodes, spread over `servers`. Several servers are needed
+    /// because sshd accepts connections one at a time, and the kernel queues only 128.
     private func mixed(
       _ servers: [SSHServer], _ peers: [NodeFault: Listener]
     ) throws -> [(node: NodeSpec, fault: NodeFault?)] {
@@ -109,8 +104,7 @@ extension SSHServerTests {
 
     private typealias Round = (timeout: Duration, results: [Result<CommandResult, ForgeError>])
 
-    /// Runs the command on all nodes, increasing the timeout until it is long enough for the
-    /// healthy ones.
+    /// Runs the command on all nodes, raising the timeout until it suffices for the healthy ones.
     private func run(
       on nodes: [(node: NodeSpec, fault: NodeFault?)], keys: ClusterKeys, context: ForgeContext
     ) async throws -> Round {

@@ -7,9 +7,9 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// This fixture is a sandboxed DC/OS 2.2 master with files from real databases. The files are in
-/// `NodeProtocol/Recorded/backup`. They are the data of ZooKeeper 3.8.0 after two epochs, with
-/// `snapCount=30` and `preAllocSize=4`, and a snapshot of etcd 3.4.9.
+/// A sandboxed DC/OS 2.2 master with the real data in `NodeProtocol/Recorded/backup`. It is from
+/// ZooKeeper 3.8.0 after two epochs, with `snapCount=30` and `preAllocSize=4`, and from a snapshot
+/// of etcd 3.4.9.
 struct BackupSandbox {
   static let zooKeeper = "var/lib/dcos/exhibitor/zookeeper"
   static let snapshots = ZooKeeperData.directories[0]

@@ -4,14 +4,12 @@ import Foundation
 @testable import ForgeTestHosts
 
 extension Executable {
-  /// Runs `dcosforge` in a network namespace that has no network.
   func runWithoutNetwork(_ arguments: String...) async throws -> CommandResult {
     try await LocalProgram.run(
       LocalScript.root + ["/usr/bin/unshare", "--net", Self.path] + arguments,
       directory: directory.path(percentEncoded: false))
   }
 
-  /// Runs `dcosforge` in a mount namespace in which `/proc` is not mounted.
   func runWithoutProc(_ argument: String) async throws -> CommandResult {
     try await LocalProgram.run(
       LocalScript.root + [

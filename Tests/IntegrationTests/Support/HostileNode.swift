@@ -8,8 +8,7 @@ import Testing
 @testable import ForgeSSH
 @testable import ForgeSupport
 
-/// This fixture is a real sshd with a valid host key that runs one fixed script in response to
-/// every command.
+/// A real sshd with a valid host key that answers every command with one fixed script.
 final class HostileNode: Sendable {
   let server: SSHServer
   private let script: String

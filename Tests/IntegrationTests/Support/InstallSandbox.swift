@@ -1,14 +1,12 @@
 import Testing
 
-/// This fixture extends ``NodeSandbox`` so that DC/OS can be generated, served and installed.
+/// A ``NodeSandbox`` in which DC/OS can be generated, served and installed.
 ///
-/// bash, curl, the detached processes and the HTTP server are real. The following are stubs:
-///
-/// - `systemd-run` starts a process in its own session, and `systemctl` checks whether it is
-///   running. Its output goes to `/var/stub/journal`.
-/// - A Docker container is an HTTP server in its own mount namespace, with the served directory
-///   bind-mounted.
-/// - DC/OS's two scripts run `/var/stub/behaviour` and record each run in `/var/stub/runs`.
+/// bash, curl, the detached processes and the HTTP server are real. A stub `systemd-run` starts a
+/// process in its own session, with its output in `/var/stub/journal`, and a stub `systemctl`
+/// checks whether it runs. A Docker container is an HTTP server in its own mount namespace, with
+/// the served directory bind-mounted. DC/OS's two scripts are stubs that run `/var/stub/behaviour`
+/// and record each run in `/var/stub/runs`.
 struct InstallSandbox {
   static let url = "http://10.1.1.49:8000"
   let node: NodeSandbox
@@ -29,22 +27,21 @@ struct InstallSandbox {
     }
   }
 
-  /// The list has one line for each run of a stub DC/OS script, with that run's arguments.
+  /// The arguments of each run of a stub DC/OS script.
   var runs: [String] { (node.read("var/stub/runs") ?? "").split(separator: "\n").map(String.init) }
 
   func setStubBehavior(_ body: String) throws { try node.write("var/stub/behaviour", body + "\n") }
 
-  /// This shell code makes a stub DC/OS script wait until a second node script follows its log. It
+  /// Shell code that makes a stub DC/OS script wait until a second node script follows its log. It
   /// uses POSIX syntax because a script without a shebang is run by `sh`.
   static let waitUntilLogIsFollowed = """
     i=0; until [ -e /var/stub/followed ] || [ $((i += 1)) -gt 3000 ]; do sleep 0.1; done
 
     """
 
-  /// Returns shell code that simulates a lost SSH connection, to pass as `before` when running a
-  /// script in the sandbox. The code starts `script` and kills it once the stub DC/OS script is
-  /// running in `unit`. A stub that calls ``waitUntilLogIsFollowed`` then blocks until the retry
-  /// starts to follow its log.
+  /// Returns shell code for `before` that simulates a lost SSH connection. It starts `script` and
+  /// kills it once the stub DC/OS script is running in `unit`. A stub that calls
+  /// ``waitUntilLogIsFollowed`` then blocks until the retry starts to follow its log.
   func simulateLostConnection(_ script: String, unit: String) throws -> String {
     try node.write("var/stub/first", script)
     return """
@@ -63,8 +60,7 @@ struct InstallSandbox {
       """
   }
 
-  /// Returns shell code that serves a directory over HTTP, to pass as `before` when running a
-  /// script in the sandbox. The default port is that of ``url``.
+  /// Returns shell code for `before` that serves a directory, by default on the port of ``url``.
   static func serve(_ directory: String, port: Int = 8000) -> String {
     """
     python3 -m http.server \(port) --directory \(directory) >/dev/null 2>&1 &
@@ -116,8 +112,8 @@ struct InstallSandbox {
     echo "Running as unit: $unit.service" >&2
     """
 
-  /// This Docker stub supports one container and one image. If `/var/stub/docker-fault` exists,
-  /// `docker run` fails with that file's text.
+  /// A Docker stub for one container and one image. If `/var/stub/docker-fault` exists, `docker
+  /// run` fails with that file's text.
   private static let docker = """
     d=/var/stub/container
     echo "docker $1 $2" >>/var/stub/calls

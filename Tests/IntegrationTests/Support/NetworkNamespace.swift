@@ -3,7 +3,7 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// This fixture is a network namespace with one address, which the tests reach through a veth pair.
+/// A network namespace with one address, which the tests reach through a veth pair.
 final class NetworkNamespace: Sendable {
   struct Failed: Error, CustomStringConvertible {
     var description: String
@@ -29,9 +29,8 @@ final class NetworkNamespace: Sendable {
     try await Self.run("ip -n \(name) link set lo up")
   }
 
-  /// Creates a network namespace with a random number in its name and returns the number. It
-  /// retries with other numbers, because another test or a killed run may already have taken the
-  /// chosen one.
+  /// Creates a namespace with a random number in its name, and returns the number. It retries
+  /// because another test or a killed run may have taken the number.
   private static func create(attempts: Int = 20) async throws -> Int {
     let number = Int.random(in: 0..<250)
     do {
@@ -43,16 +42,14 @@ final class NetworkNamespace: Sendable {
     }
   }
 
-  /// This command prefix runs a program inside the namespace.
+  /// The command prefix that runs a program inside the namespace.
   var prefix: [String] { ["/usr/sbin/ip", "netns", "exec", name] }
 
-  /// Silently drops all packets into and out of the namespace.
   func dropEverything() async throws {
     try await Self.run("ip netns exec \(name) iptables -P INPUT DROP")
     try await Self.run("ip netns exec \(name) iptables -P OUTPUT DROP")
   }
 
-  /// Deletes the namespace together with its interfaces.
   func remove() async throws {
     try await Self.run("ip netns delete \(name)")
   }

@@ -3,26 +3,21 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// This fixture is a temporary root directory that resembles CentOS, in which node scripts run
-/// without a VM.
+/// A temporary root directory that resembles CentOS, in which node scripts run without a VM.
 ///
-/// bash, coreutils, sed, awk, Python and the sockets are real, and the sandbox has its own network
-/// namespace. systemctl, rpm, yum, docker, getenforce, setenforce, modprobe, hostname, groupadd,
-/// journalctl and chronyc are stubs. The stubs keep their state in `/var/stub` and log their calls
-/// to `/var/stub/calls`.
-///
-/// Nothing outside the directory is changed, and no process outlives the script.
+/// bash, coreutils, sed, awk, Python and the sockets are real, in a network namespace of their own.
+/// The programs in ``NodeStubs`` keep their state in `/var/stub` and log their calls to
+/// `/var/stub/calls`. Nothing outside the directory is changed, and no process outlives the script.
 final class NodeSandbox {
   let root: URL
   private var hasSockets = true
 
-  /// These options for `unshare` give the sandbox its own mount, network, PID and UTS namespaces,
-  /// in which it runs as root.
+  /// The `unshare` options for the sandbox's namespaces, in which it runs as root.
   static let namespaces =
     (geteuid() == 0 ? [] : ["--map-root-user"])
     + ["--mount", "--net", "--pid", "--uts", "--fork", "--kill-child"]
 
-  /// Every sandbox links to these real programs.
+  /// The real programs that every sandbox links to.
   private static let tools = [
     "awk", "bash", "cat", "chmod", "cmp", "cp", "cut", "date", "dd", "df", "env", "flock",
     "getent", "grep", "head", "id", "ip", "kill", "ln", "ls", "mkdir", "mktemp", "mount", "mv",
@@ -95,16 +90,14 @@ final class NodeSandbox {
       input: LocalScript.asBash42(script))
   }
 
-  /// Makes the sandbox resemble CoreOS, where bash has no `/dev/tcp` or `/dev/udp` and there is no
-  /// Perl. It also adds the Python that comes with DC/OS.
+  /// Imitates CoreOS with DC/OS's Python: there is no Perl, and no `/dev/tcp` or `/dev/udp`.
   func imitateCoreOS() throws {
     hasSockets = false
     try remove("usr/bin/perl")
     try program("opt/mesosphere/bin/python3", #"exec /usr/bin/python3 "$@""#)
   }
 
-  /// Returns the text of `/proc/cgroups` with the given hierarchy IDs for cpuset, cpu, cpuacct and
-  /// memory.
+  /// Returns `/proc/cgroups` with these hierarchy IDs for cpuset, cpu, cpuacct and memory.
   static func cgroups(hierarchies: [Int]) -> String {
     "#subsys_name\thierarchy\tnum_cgroups\tenabled\n"
       + zip(["cpuset", "cpu", "cpuacct", "memory"], hierarchies)
@@ -138,8 +131,7 @@ final class NodeSandbox {
       .map { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// Makes real programs of this machine available in the sandbox, skipping any that are not
-  /// installed.
+  /// Makes real programs available in the sandbox, skipping any that are not installed.
   func link(_ tools: [String]) throws {
     let there = Set(
       try FileManager.default.contentsOfDirectory(
@@ -159,7 +151,7 @@ final class NodeSandbox {
       atPath: root.appendingPathComponent(path).path, withDestinationPath: target)
   }
 
-  /// Defines a service for the `systemctl` stub, with the given active state and unit file state.
+  /// Defines a service for the `systemctl` stub. `file` is its unit file state.
   func unit(_ name: String, active: String, file: String = "disabled") throws {
     try write("var/stub/units/\(name).service", "loaded \(active) \(file)\n")
   }
@@ -177,7 +169,7 @@ final class NodeSandbox {
   }
 }
 
-/// These bash scripts replace system programs in a ``NodeSandbox``.
+/// The bash scripts that replace system programs in a ``NodeSandbox``.
 enum NodeStubs {
   static let commands = [
     ("systemctl", systemctl), ("rpm", rpm), ("yum", yum), ("docker", ""),
@@ -186,9 +178,9 @@ enum NodeStubs {
     ("groupadd", groupadd), ("journalctl", journalctl), ("chronyc", chronyc),
   ].filter { !$0.1.isEmpty }
 
-  /// This shell code defines `check_properties UNIT` for a stub of `systemctl show`. The function
-  /// imitates Red Hat's systemd 219, which exits silently after the first unit that lacks a
-  /// requested property (`show_one` in `systemctl.c`).
+  /// Shell code that defines `check_properties UNIT` for a stub of `systemctl show`. It imitates
+  /// Red Hat's systemd 219, which exits silently after the first unit that lacks a requested
+  /// property (`show_one` in `systemctl.c`).
   static let systemd219 = """
     requested= previous=
     for word; do [ "$previous" != -p ] || requested+=" ${word//,/ }"; previous=$word; done
@@ -264,7 +256,7 @@ enum NodeStubs {
     exit $status
     """
 
-  /// This yum stub consumes one line of `/var/stub/yum-faults` per call to decide how to fail. A
+  /// A yum stub that consumes one line of `/var/stub/yum-faults` per call to decide how to fail. A
   /// line is `mirror`, `lock` (dnf), `lock3` (yum 3), `absent` or `ok`, and the call succeeds if no
   /// line is left. Like yum 3, the stub skips a requested version that no package has
   /// (`buildPkgRefDict` in yum/packages.py).

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// A suite adopts this protocol to get helpers for testing timeouts and lost SSH connections.
+/// A suite with helpers for testing timeouts and lost SSH connections.
 protocol ConnectionLossTestSupport {}
 
 extension ConnectionLossTestSupport {

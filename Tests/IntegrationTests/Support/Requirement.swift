@@ -4,7 +4,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeTestHosts
 
-/// This trait skips a test unless a required program or privilege is available. Tests must declare
+/// A trait that skips a test unless a program or privilege is available. Tests must declare
 /// whatever they need beyond the build's libraries and Debian's essential packages. With
 /// `DCOSFORGE_TEST_NO_SKIP=1`, a missing program fails the test instead. A missing privilege still
 /// skips the test, because a privilege cannot be installed.
@@ -28,8 +28,7 @@ struct Requirement: SuiteTrait, TestTrait {
     "python3-jsonschema", probe: "python3 -c 'import jsonschema'")
   static let pythonYAML = program("python3-yaml", probe: "python3 -c 'import yaml'")
   static let ssh = program("ssh", from: "openssh-client", probe: "test -x /usr/bin/ssh")
-  /// A test needs this to start sshd. It includes the SSH client, on which the server's package
-  /// depends.
+  /// sshd, and the SSH client on which its package depends.
   static let sshd = all([
     program("sshd", from: "openssh-server", probe: "test -x /usr/sbin/sshd"), ssh,
   ])
@@ -39,20 +38,19 @@ struct Requirement: SuiteTrait, TestTrait {
   static let root = privilege("root", probe: "[ $(id -u) = 0 ]")
   static let sudo = privilege(
     "root or passwordless sudo", probe: "[ $(id -u) = 0 ] || sudo -n true")
-  /// A test needs this to create Linux namespaces. Root can do so outside containers, and so can
-  /// ordinary users on most desktops.
+  /// Permission to create namespaces, which root has outside containers, and users on most
+  /// desktops.
   static let namespaces = privilege(
     "permission to create namespaces",
     probe: "unshare \(NodeSandbox.namespaces.joined(separator: " ")) --mount-proc true")
 
-  /// A test needs this to run a command that writes to the state directory inside a namespace
-  /// without a network. Root is required because in an ordinary user's namespace `/` belongs to
-  /// `nobody`, so no directory below it counts as private.
+  /// The requirements for writing to the state directory in a namespace without a network. In an
+  /// ordinary user's namespace `/` belongs to `nobody`, so no directory below it counts as private.
   static let isolatedState = all([root, namespaces])
 
-  /// A test needs this to run node scripts in a ``NodeSandbox``.
+  /// The requirements of a ``NodeSandbox``.
   static let sandbox = all([namespaces, ip, curl, python, program("ping", from: "iputils-ping")])
-  /// A test needs this to create a ``NetworkNamespace``.
+  /// The requirements of a ``NetworkNamespace``.
   static let virtualNetwork = all([
     root, ip, program("iptables"),
     privilege("veth interfaces", probe: "unshare --net ip link add dcf0 type veth peer name dcf1"),
@@ -99,6 +97,5 @@ struct Requirement: SuiteTrait, TestTrait {
 }
 
 extension Trait where Self == Requirement {
-  /// Returns a trait that skips the tests, and states why, if any of the requirements is not met.
   static func needs(_ requirements: Requirement...) -> Self { Requirement.all(requirements) }
 }

@@ -6,8 +6,7 @@ import Testing
 @testable import ForgeSSH
 @testable import ForgeTestHosts
 
-/// This fixture starts a real sshd, by default on the loopback interface, and kills it when the
-/// object is deallocated.
+/// A real sshd, by default on the loopback interface, that is killed on deallocation.
 final class SSHServer: Sendable {
   struct Unavailable: Error, CustomStringConvertible {
     var description: String
@@ -18,19 +17,18 @@ final class SSHServer: Sendable {
   let port: Int
   let directory: String
   let pid: Int32
-  /// The tests log in to the same account that they run as.
+  /// The account to log in to, which is the one that runs the tests.
   static let account = NSUserName()
 
-  /// This task returns true if sshd supports `PerSourcePenalties`, which would block the loopback
-  /// address after refused logins. OpenSSH before 9.8 rejects that option.
+  /// Whether sshd supports `PerSourcePenalties`, which would block the loopback address after
+  /// refused logins. OpenSSH before 9.8 rejects that option.
   private static let hasPenalties = Task {
     let check = "/usr/sbin/sshd -t -f /dev/null -o PerSourcePenalties=no 2>&1"
     let result = try await LocalProgram.run(["/bin/sh", "-c", check])
     return !result.standardOutput.contains("Bad configuration option")
   }
 
-  /// Starts sshd and waits until it is listening. The lines in `extra` are appended to its
-  /// configuration.
+  /// Starts sshd with `extra` appended to its configuration, and waits until it listens.
   init(
     _ extra: [String] = [], hostKeyFile: String? = nil, prefix: [String] = [],
     address: String = "127.0.0.1", port chosen: Int? = nil,
@@ -102,8 +100,7 @@ final class SSHServer: Sendable {
       port: port, user: name, hostKey: host.publicKey)
   }
 
-  /// Writes an ssh_config that defines the alias `node` for this server, and returns a login that
-  /// uses the alias.
+  /// Writes an ssh_config with the alias `node` for this server, and returns a login that uses it.
   func operatorLogin(knowing key: KeyPair? = nil) throws -> OperatorLogin {
     let line = HostKey.knownHostsLine(
       address: "127.0.0.1", port: port, publicKey: (key ?? host).publicKey)
@@ -133,7 +130,7 @@ final class SSHServer: Sendable {
     try await shell(settings).open(endpoint(), timeout: .seconds(60))
   }
 
-  /// These are the IDs of sshd's descendant processes, which serve the connections.
+  /// The IDs of sshd's descendants, which serve the connections.
   var sessionProcesses: [Int32] { Self.descendants(of: pid) }
 
   /// Returns all descendants of a process, with each parent before its children.

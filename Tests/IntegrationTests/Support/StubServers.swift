@@ -3,7 +3,7 @@
 @testable import ForgeTestSamples
 
 extension InstallSandbox {
-  /// This Python program runs one of three stub servers, selected by its arguments.
+  /// A Python program that runs one of three stub servers, selected by its arguments.
   ///
   /// `http ADDRESS:PORT [TEXT]` responds to a path with the matching file in `/var/stub/answers`,
   /// whose name has underscores for slashes, or with 404. A file that contains `redirect HOST:PORT`

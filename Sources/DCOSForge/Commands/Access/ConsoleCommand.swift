@@ -1,8 +1,8 @@
 import ArgumentParser
 import CTerminal
-import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
+import ForgeWorkflows
 import Glibc
 
 struct ConsoleCommand: AsyncParsableCommand {

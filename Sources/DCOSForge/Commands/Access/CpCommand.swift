@@ -1,9 +1,9 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeConfiguration
 import ForgeModel
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 
 struct CpCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,8 +1,8 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
+import ForgeWorkflows
 
 struct DCOSCLICommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,11 +1,11 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeDCOS
 import ForgeLibvirt
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 import FoundationEssentials
 import Glibc
 

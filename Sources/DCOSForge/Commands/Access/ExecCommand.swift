@@ -1,11 +1,11 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSSH
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 import SystemPackage
 
 struct ExecCommand: AsyncParsableCommand {

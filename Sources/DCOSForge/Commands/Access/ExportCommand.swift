@@ -1,9 +1,9 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 
 struct ExportCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

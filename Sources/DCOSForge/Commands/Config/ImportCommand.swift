@@ -1,5 +1,4 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeConfiguration
 import ForgeDCOS
 import ForgeModel
@@ -7,6 +6,7 @@ import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSSH
 import ForgeSupport
+import ForgeWorkflows
 import FoundationEssentials
 import SystemPackage
 

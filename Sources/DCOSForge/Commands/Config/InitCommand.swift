@@ -124,8 +124,7 @@ struct InitCommand: ParsableCommand {
     printNextSteps(after: written, for: wroteFile ? reading.cluster : nil)
   }
 
-  /// The ID to write. A file that `--force` replaces describes the same cluster, so it keeps its
-  /// ID.
+  /// The ID to write. `--force` keeps the ID, because the file describes the same cluster.
   var clusterID: String {
     (force && config != "-" ? existingCluster?.id : nil) ?? UUID().uuidString.lowercased()
   }
@@ -189,7 +188,6 @@ struct InitCommand: ParsableCommand {
     return FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(image)).string
   }
 
-  /// The cluster in the file at the output path, or nil if that file is missing or has errors.
   private var existingCluster: ClusterSpec? {
     let environment = ProcessInfo.processInfo.environment
     // Only a regular file is read, because reading a FIFO or a device would block.

@@ -1,5 +1,4 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeConfiguration
 import ForgeEngine
 import ForgeModel
@@ -7,6 +6,7 @@ import ForgeNodeProtocol
 import ForgeReporting
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 import FoundationEssentials
 
 struct RecoverInstallerCommand: AsyncParsableCommand {

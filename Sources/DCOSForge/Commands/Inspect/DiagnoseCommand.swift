@@ -1,5 +1,4 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeHealth
 import ForgeModel
@@ -7,6 +6,7 @@ import ForgeNodeProtocol
 import ForgeReporting
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 
 struct DiagnoseCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,5 +1,4 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeEvents
 import ForgeHealth
@@ -9,6 +8,7 @@ import ForgePorts
 import ForgeReporting
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 
 struct DoctorCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

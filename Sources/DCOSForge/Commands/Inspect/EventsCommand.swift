@@ -25,7 +25,6 @@ struct EventsCommand: AsyncParsableCommand {
   @Flag(name: .shortAndLong, help: "Follow new events until the run finishes.")
   var follow = false
 
-  /// The interval at which `--follow` polls the journal.
   private static let interval = Duration.milliseconds(250)
 
   func run() async throws {

@@ -1,11 +1,11 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeDCOS
 import ForgeEngine
 import ForgeEvents
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeState
+import ForgeWorkflows
 import Glibc
 
 struct LogsCommand: AsyncParsableCommand {

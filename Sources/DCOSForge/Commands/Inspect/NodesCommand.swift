@@ -1,8 +1,8 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 
 struct NodesCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

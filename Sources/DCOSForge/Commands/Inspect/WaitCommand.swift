@@ -1,9 +1,9 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 
 struct WaitCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -45,7 +45,7 @@ struct WaitCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    // The first reading ends before the wait does, so that it can name a silent hypervisor.
+    // The first reading ends before the wait does, so that it can name what is silent.
     let limit = [reading.nodeTimeout?.duration ?? .zero, timeout.duration * 3 / 4].filter {
       $0 > .zero
     }.min()
@@ -54,7 +54,7 @@ struct WaitCommand: AsyncParsableCommand {
     let nodes = isWhole ? [] : try await selection.nodes(named: names, of: session)
     let wait = Wait(
       session.spec, keys: session.keys, context: try session.context(),
-      deadline: reading.nodeTimeout?.duration)
+      deadline: limit.map { min($0, reading.nodeTimeout?.duration ?? session.spec.limits.answer) })
     let health = try await wait.until(goal, of: nodes, within: timeout.duration) {
       Console.standard.printNote(TerminalText("waiting: \($0)"))
     }

@@ -1,10 +1,10 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeKeys
 import ForgeModel
 import ForgePlanning
 import ForgeState
+import ForgeWorkflows
 
 struct AdoptCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,5 +1,4 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeKeys
 import ForgeModel
@@ -9,6 +8,7 @@ import ForgePorts
 import ForgeReporting
 import ForgeState
 import ForgeSupport
+import ForgeWorkflows
 import FoundationEssentials
 
 struct BackupCommand: AsyncParsableCommand {

@@ -1,6 +1,6 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgePlanning
+import ForgeWorkflows
 
 struct DisksDeleteCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,8 +1,8 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeModel
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 
 struct DisksListCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

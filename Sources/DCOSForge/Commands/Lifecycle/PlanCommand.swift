@@ -1,8 +1,8 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
+import ForgeWorkflows
 
 struct PlanCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

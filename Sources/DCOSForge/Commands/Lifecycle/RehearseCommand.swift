@@ -6,9 +6,9 @@ import ForgeModel
 import ForgeRedaction
 import ForgeRehearsal
 import ForgeReporting
-import ForgeSimulation
 import ForgeState
 import ForgeSupport
+import ForgeWorld
 
 struct RehearseCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -136,7 +136,6 @@ struct RehearseCommand: AsyncParsableCommand {
         + "run \(dcosforge: "validate")")
   }
 
-  /// Simulates the scenario, replays it for `--watch`, and writes the page for `--report`.
   private func show(
     _ rehearsal: Rehearsal, _ scenario: Scenario, _ spec: ClusterSpec
   ) async throws -> SimulationRun {
@@ -154,7 +153,6 @@ struct RehearseCommand: AsyncParsableCommand {
     return simulationRun
   }
 
-  /// The start of the printed command that reproduces a simulation.
   private var commandPrefix: String { AdvisedCommand.dcosforge("rehearse").description }
 
   private func simulateMany(_ spec: ClusterSpec, _ range: ClosedRange<UInt64>) async throws {

@@ -1,11 +1,11 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeEvents
 import ForgeModel
 import ForgePlanning
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 
 struct RepairCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(

@@ -1,10 +1,10 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 import ForgeState
+import ForgeWorkflows
 
 struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(

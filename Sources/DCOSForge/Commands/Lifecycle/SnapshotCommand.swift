@@ -1,10 +1,10 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 
 struct SnapshotCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,6 +1,6 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgePlanning
+import ForgeWorkflows
 
 struct SnapshotCreateCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

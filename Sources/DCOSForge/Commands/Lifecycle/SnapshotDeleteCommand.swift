@@ -1,7 +1,7 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeClusterAccess
 import ForgePlanning
+import ForgeWorkflows
 
 struct SnapshotDeleteCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,9 +1,9 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeModel
 import ForgePlanning
 import ForgeReporting
 import ForgeSupport
+import ForgeWorkflows
 
 struct SnapshotListCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,6 +1,6 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgePlanning
+import ForgeWorkflows
 
 struct SnapshotRestoreCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,8 +1,8 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
+import ForgeWorkflows
 
 struct UpCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(

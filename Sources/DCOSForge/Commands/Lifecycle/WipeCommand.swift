@@ -1,9 +1,9 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
 import ForgeSupport
+import ForgeWorkflows
 
 struct WipeCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(

@@ -40,11 +40,9 @@ package struct Event: Hashable, Sendable {
 
 /// An event as a flat JSON object: one line of the journal or of `--output json`.
 package struct EventRecord: Codable, Hashable, Sendable {
-  /// The version of the JSON format.
   package var schema = 1
   /// The time in ISO 8601 format, in UTC, with milliseconds.
   package var time: String
-  /// The time since the start of the run.
   package var elapsedMilliseconds: Int64
   /// The type: `run-started`, `step-started`, `step-progress`, `step-retrying`, `step-finished`,
   /// `gate-opened`, `interrupted`, `run-finished`, or outside the journal `command-failed`.
@@ -61,7 +59,6 @@ package struct EventRecord: Codable, Hashable, Sendable {
   package var hypervisor: String?
   /// The number of the attempt, starting at 1.
   package var attempt: Int?
-  /// The step's timeout.
   package var limitMilliseconds: Int64?
   /// The steps that this step waited for.
   package var after: [String]?
@@ -74,7 +71,6 @@ package struct EventRecord: Codable, Hashable, Sendable {
   /// The observations that satisfied the condition that the step waited for.
   package var evidence: [String]?
   package var error: Failure?
-  /// The delay before the next attempt.
   package var delayMilliseconds: Int64?
   /// An upper bound on how long the step kept waiting after its condition was met.
   package var idleMilliseconds: Int64?
@@ -91,7 +87,6 @@ package struct EventRecord: Codable, Hashable, Sendable {
     /// The last observation before the failure.
     package var observed: String
     package var advice: String
-    /// The raw value of the error's ``FaultCode``.
     package var code: String?
     /// The ID of the matching known fault, for `dcosforge explain`.
     package var knownFault: String?
@@ -208,7 +203,6 @@ package struct EventRecord: Codable, Hashable, Sendable {
     }
   }
 
-  /// The record as one line of JSON, without a trailing newline.
   package var json: String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

@@ -49,8 +49,7 @@ package struct EvidenceBundle: Sendable {
     return text.filter { $0 != "-" && $0 != ":" } + "Z"
   }
 
-  /// Adds a redacted file, numbered if its path is taken. Beyond ``byteLimit``, records a gap
-  /// instead.
+  /// Adds a redacted file, numbered if its path is taken, or a gap beyond ``byteLimit``.
   package mutating func add(_ path: String, _ text: String) {
     guard bytes + text.utf8.count <= Self.byteLimit else {
       return recordGap(path, "omitted: the archive is limited to \(Self.byteLimit >> 20) MiB")
@@ -76,7 +75,6 @@ package struct EvidenceBundle: Sendable {
     return files.count.of("file") + places + (gaps.isEmpty ? "" : "; see MANIFEST.txt")
   }
 
-  /// The text of MANIFEST.txt.
   package var manifest: String {
     var table = Table(header: ["BYTES", "FILE"])
     for file in files.sorted(by: { $0.path < $1.path }) {

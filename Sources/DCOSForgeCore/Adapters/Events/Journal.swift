@@ -4,10 +4,8 @@ import ForgeSupport
 internal import Glibc
 internal import SystemPackage
 
-/// A file of the events of runs, with one ``EventRecord`` per line.
-///
-/// It only explains past runs. The cluster's state is always read from the hypervisors and the
-/// nodes.
+/// A file with one ``EventRecord`` per line. It only explains past runs; the cluster's state is
+/// always read from the hypervisors and the nodes.
 package final class Journal: Sendable {
   private let file: FileDescriptor
   private let path: String

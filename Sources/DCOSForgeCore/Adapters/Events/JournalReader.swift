@@ -11,10 +11,8 @@ package struct JournalReader: Sendable {
   private var offset: Int64?
   /// The number of lines that were partially written or have an unknown format.
   package private(set) var unreadable = 0
-  /// Whether the start of the journal was skipped because of ``limit``.
   package private(set) var isTruncated = false
 
-  /// Creates a reader for a journal that need not exist.
   package init(path: String) { self.path = path }
 
   /// Returns the events in the complete lines that were written since the last call.
@@ -54,7 +52,6 @@ package struct PastRun: Sendable {
   /// The number of planned steps.
   package let planned: Int
 
-  /// Splits events into runs, dropping any before the first `runStarted`.
   package static func runs(in events: [Event]) -> [PastRun] {
     var runs: [PastRun] = []
     for event in events {

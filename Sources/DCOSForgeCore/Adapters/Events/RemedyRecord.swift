@@ -16,7 +16,6 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
   package var options: String?
   package var purpose: String?
   package var erases: String?
-  /// The whole remedy in human-readable form.
   package var text: String
 
   package init(_ remedy: Remedy) {
@@ -38,10 +37,9 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
     text = remedy.text
   }
 
-  /// Returns the error's own remedies, and then those of its known fault.
-  ///
-  /// The latter are left out if the error is a refusal, or advises a dcosforge command other than
-  /// `logs`, because it then knows better.
+  /// Returns the error's own remedies, then those of its known fault. The latter are omitted if the
+  /// error is a refusal or advises a dcosforge command other than `logs`, because its own advice is
+  /// then the better one.
   package static func all(of error: ForgeError) -> [RemedyRecord] {
     let knowsBetter = error.next.contains {
       ![nil, "logs"].contains($0.command?.subcommand) || error.category == .refused

@@ -2,13 +2,10 @@ package import ForgeModel
 package import ForgeSupport
 import FoundationEssentials
 
-/// An Ed25519 SSH key pair: the cluster's user key or a node's host key.
-///
-/// It is stored as `openssh-key-v1` without a passphrase (see OpenSSH's `PROTOCOL.key`), which
-/// sshd, ssh and cloud-init all accept.
+/// An Ed25519 SSH key pair. It is stored as `openssh-key-v1` without a passphrase (see OpenSSH's
+/// `PROTOCOL.key`), which sshd, ssh and cloud-init all accept.
 package struct KeyPair: Sendable {
   package let privateKey: SigningKey
-  /// The text that follows the public key in an `authorized_keys` line.
   package let comment: String
 
   private init(privateKey: SigningKey, comment: String) {
@@ -30,7 +27,6 @@ package struct KeyPair: Sendable {
     self.init(privateKey: key, comment: comment)
   }
 
-  /// The 32 bytes of the public key.
   package var publicKey: [UInt8] { privateKey.publicKey }
 
   /// The line for an `authorized_keys` or `.pub` file, without a trailing newline.

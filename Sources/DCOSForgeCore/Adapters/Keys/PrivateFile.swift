@@ -6,8 +6,8 @@ package import SystemPackage
 
 /// A file that only its owner may read, such as a private key.
 package enum PrivateFile {
-  /// Writes a file atomically with mode 0600, and syncs it and its directory. If `replacing` is
-  /// false, an existing file is left unchanged.
+  /// Writes a file atomically with mode 0600, and syncs it and its directory. Without `replacing`,
+  /// an existing file is left unchanged.
   package static func write(
     _ content: some Sequence<UInt8>, to path: String, replacing: Bool = true
   ) throws(ForgeError) {
@@ -35,7 +35,6 @@ package enum PrivateFile {
       next: [.freeLocalSpace])
   }
 
-  /// The most bytes that ``read(_:followsLinks:)`` accepts.
   static let sizeLimit = 1 << 20
 
   package enum Access {
@@ -57,9 +56,8 @@ package enum PrivateFile {
     fileprivate var forbidden: UInt32 { if case .reading = self { 0o077 } else { 0o022 } }
   }
 
-  /// Opens a regular file of the current user or root, as OpenSSH requires, or returns nil if it
-  /// does not exist. This never blocks. Pass `followsLinks` only for a path that the operator
-  /// specified.
+  /// Opens a regular file of the current user or root, as OpenSSH requires, without blocking.
+  /// Returns nil if it is missing. Pass `followsLinks` only for a path that the operator specified.
   package static func open(
     _ path: String, for access: Access, followsLinks: Bool = false
   ) throws(ForgeError) -> (file: FileDescriptor, size: Int64)? {
@@ -76,8 +74,7 @@ package enum PrivateFile {
     return (FileDescriptor(rawValue: descriptor), size)
   }
 
-  /// Creates a directory with mode 0700 and its parents. Throws if other users could tamper with
-  /// it.
+  /// Creates a directory with mode 0700, and its parents. Throws if others could tamper with it.
   package static func makeDirectory(_ path: String) throws(ForgeError) {
     let code = unsafe ckeys_make_folder(path)
     guard code == 0 else {
@@ -162,7 +159,6 @@ package enum PrivateFile {
     return try bytes(of: file, path, limit: sizeLimit)
   }
 
-  /// Reads the last `limit` bytes of a file, or returns nil if it does not exist.
   package static func readEnd(of path: String, limit: Int) throws(ForgeError) -> [UInt8]? {
     guard let (file, size) = try open(path, for: .reading) else { return nil }
     defer { try? file.close() }

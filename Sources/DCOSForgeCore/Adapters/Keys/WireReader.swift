@@ -18,35 +18,29 @@ package struct WireReader {
     return bytes[position..<position + count]
   }
 
-  /// Reads a big-endian 32-bit integer.
   package mutating func uint32() -> UInt32? {
     take(4)?.reduce(0) { $0 << 8 | UInt32($1) }
   }
 
-  /// Reads a byte string that is prefixed with its 32-bit length.
   mutating func string() -> ArraySlice<UInt8>? {
     guard let count = uint32() else { return nil }
     return take(Int(count))
   }
 
-  /// Reads a length-prefixed string as UTF-8, replacing invalid bytes.
   mutating func text() -> String? {
     string().map { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// Reads a comma-separated list of names.
   package mutating func nameList() -> [String]? {
     text().map { $0.split(separator: ",").map(String.init) }
   }
 }
 
 extension [UInt8] {
-  /// Appends a big-endian 32-bit integer.
   package mutating func appendWire(_ number: UInt32) {
     for shift in [24, 16, 8, 0] as [UInt32] { append(UInt8(truncatingIfNeeded: number >> shift)) }
   }
 
-  /// Appends the bytes, prefixed with their 32-bit length.
   package mutating func appendWire(string: some Collection<UInt8>) {
     appendWire(UInt32(string.count))
     append(contentsOf: string)

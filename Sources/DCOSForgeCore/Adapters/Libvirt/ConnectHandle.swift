@@ -77,7 +77,6 @@ struct ConnectHandle: ~Copyable {
     try unsafe text { unsafe clv_expanded_cpu(pointer, cpu, $0, $1) }
   }
 
-  /// Returns the XML definition of a host network interface.
   func interface(_ name: String) throws(LibvirtError) -> String? {
     do {
       return try unsafe text { unsafe clv_interface_xml(pointer, name, $0, $1) }

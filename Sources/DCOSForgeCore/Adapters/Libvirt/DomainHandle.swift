@@ -21,7 +21,6 @@ struct DomainHandle: ~Copyable {
   enum State {
     case running, paused, asleep, shutoff, crashed
 
-    /// The state as the `Hypervisor` protocol reports it.
     var reported: DomainRecord.State {
       switch self {
       case .running: .running
@@ -52,14 +51,12 @@ struct DomainHandle: ~Copyable {
     return ByteCount(bytes: min(Int64(clamping: kibibytes), .max / 1024) * 1024)
   }
 
-  /// Returns the persistent definition, or with `live` that of a running domain.
   func xml(live: Bool = false) throws(LibvirtError) -> String {
     let flags = live ? 0 : VIR_DOMAIN_XML_INACTIVE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
   }
 
-  /// Returns the persistent definition with its passwords, which a redefinition would otherwise
-  /// lose.
+  /// Returns the persistent definition with its passwords, so that a redefinition keeps them.
   func xmlWithSecrets() throws(LibvirtError) -> String {
     let flags = VIR_DOMAIN_XML_INACTIVE.rawValue | VIR_DOMAIN_XML_SECURE.rawValue
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
@@ -100,7 +97,6 @@ struct DomainHandle: ~Copyable {
     }
   }
 
-  /// Starts the domain unless it is running.
   func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_domain_start(pointer, $0) }
@@ -129,12 +125,10 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_domain_save(pointer, $0) }
   }
 
-  /// Deletes the managed save image, if there is one.
   func discardSave() throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_domain_discard_save(pointer, $0) }
   }
 
-  /// Powers the domain off immediately if it is running.
   func destroy() throws(LibvirtError) {
     do {
       try unsafe ignoringNotFound { unsafe clv_domain_destroy(pointer, $0) }
@@ -171,14 +165,12 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_snapshot_revert(pointer, snapshot, $0) }
   }
 
-  /// Deletes a snapshot if it exists.
   func deleteSnapshot(_ name: String) throws(LibvirtError) {
     try unsafe ignoringNotFound { unsafe clv_snapshot_delete(pointer, name, $0) }
   }
 
-  /// Returns the domain's IPv4 addresses, or none if `source` cannot be queried. Internal errors
-  /// are also ignored, because libvirt 9.0 fails to read the ARP table with one ("wrong nlmsg
-  /// len").
+  /// Returns the IPv4 addresses, or none if `source` cannot be queried. That includes internal
+  /// errors, because libvirt 9.0 fails to read the ARP table with one ("wrong nlmsg len").
   func addresses(
     _ source: virDomainInterfaceAddressesSource
   ) throws(LibvirtError) -> [String] {

@@ -6,8 +6,7 @@ import Glibc
 internal import Subprocess
 
 /// An SSH connection to a remote hypervisor that forwards local sockets to libvirt and the nodes.
-///
-/// The operator's `ssh` opens it, so their ssh_config applies. It persists for a minute after its
+/// The operator's `ssh` opens it, so their ssh_config applies. It stays open for a minute after its
 /// last use, so that the next command can reuse it.
 package actor HostLink {
   private let host: HypervisorHost
@@ -20,9 +19,7 @@ package actor HostLink {
   private var refusal: (said: String, expiry: ContinuousClock.Instant)?
   private let refusalPause: Duration
   private var hostCheck: Task<String?, Never>?
-  /// This many more `ssh` processes may start.
-  ///
-  /// When it is zero, callers queue in `waiting`.
+  /// The number of further `ssh` processes that may start before callers queue in `waiting`.
   private var availableProcessSlots = 16
   private var waiting: [CheckedContinuation<Void, Never>] = []
 
@@ -32,7 +29,6 @@ package actor HostLink {
   /// The time that an unused connection stays open, in seconds.
   private static let idleLimit = 60
 
-  /// Creates a link that connects on first use.
   package init(
     to host: HypervisorHost, directory: String = "/tmp/dcosforge-\(getuid())",
     refusalPause: Duration = SSHPenalty.pause
@@ -47,7 +43,6 @@ package actor HostLink {
   /// The URI through the link, which works only after ``openHypervisor()``.
   nonisolated var uri: String { "qemu+unix:///system?socket=\(socketPrefix)-libvirt" }
 
-  /// Forwards a local socket to libvirt's socket, connecting first if necessary.
   func openHypervisor() async throws(ForgeError) {
     try await forward("\(socketPrefix)-libvirt", to: host.socket)
   }
@@ -109,7 +104,6 @@ package actor HostLink {
     try await socket(to: endpoint.address, port: endpoint.port)
   }
 
-  /// Returns the path of a local socket that is forwarded to a TCP port of a node.
   package func socket(to address: IPv4Address, port: Int) async throws(ForgeError) -> String {
     let path = "\(socketPrefix)-\(address)-\(port)"
     try await forward(path, to: "\(address):\(port)")

@@ -1,11 +1,9 @@
 import ForgeLibvirtXML
 
-/// A check of hardware virtualization that queries only libvirt, and so works for remote hosts.
-///
-/// It is not enough that libvirt lists KVM. Kernels that virtualize in software provide `/dev/kvm`
+/// A check of hardware virtualization that queries only libvirt, and so works for remote hosts. It
+/// is not enough that libvirt lists KVM: kernels that virtualize in software provide `/dev/kvm`
 /// without vmx or svm, and ordinary guests hang on them forever.
 package enum KVMCheck {
-  /// Returns whether libvirt offers KVM and the CPU has vmx or svm. A failed query means false.
   static func isUsable(_ connection: borrowing ConnectHandle) -> Bool {
     guard let offered = try? connection.domainCapabilities(type: "kvm"), offersKVM(offered),
       let capabilities = try? connection.capabilities(), let cpu = hostCPU(in: capabilities)
@@ -23,7 +21,6 @@ package enum KVMCheck {
     XMLTree(capabilities, root: "capabilities")?.first("host")?.first("cpu")?.rendered
   }
 
-  /// Returns whether the `<cpu>` XML enables vmx (Intel) or svm (AMD).
   static func virtualises(cpu: String) -> Bool {
     let features = XMLTree(cpu, root: "cpu")?.elements("feature") ?? []
     return features.contains { feature in

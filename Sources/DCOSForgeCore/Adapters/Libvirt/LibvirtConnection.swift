@@ -106,8 +106,7 @@ actor LibvirtConnection {
   }
 }
 
-/// A record, shared by all connections, of whether a daemon has responded and since when it is
-/// down.
+/// A record that all connections share of whether a daemon has responded, and of its outages.
 final class DaemonHistory: Sendable {
   /// The time that a daemon that has responded before is given to restart.
   private static let restartLimit = Duration.seconds(15)
@@ -123,7 +122,7 @@ final class DaemonHistory: Sendable {
   var restarts: Int { restartCount.withLock(\.self) }
   private let restartCount = Locked(0)
 
-  /// Notes a restart, unless another connection has noted one since `known` were counted.
+  /// Counts a restart, unless another connection has done so since the count was `known`.
   func noteRestart(after known: Int) { restartCount.withLock { $0 = max($0, known + 1) } }
 
   func noteConnection() { state.withLock { $0 = (true, nil) } }
@@ -162,7 +161,6 @@ extension LibvirtConnection: SerialConsole {
     }
   }
 
-  /// Stores the console's stream in `console`, or returns false if the domain does not exist.
   private static func connect(
     _ console: inout StreamHandle?, to uuid: String, _ connection: borrowing ConnectHandle
   ) throws(LibvirtError) -> Bool {

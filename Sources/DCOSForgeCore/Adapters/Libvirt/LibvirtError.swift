@@ -10,10 +10,8 @@ struct LibvirtError: Error {
   /// The errno, if a system call failed on the hypervisor.
   private let number: Int32
   let message: String
-  /// Whether the call tried to define or create an object.
   var isFromDefineCall = false
-  /// The specific operation that failed, which completes "cannot …" in place of the caller's
-  /// action.
+  /// The operation that failed, which completes "cannot …" in place of the caller's action.
   private var part: String?
 
   init(_ error: clv_error) {
@@ -27,7 +25,6 @@ struct LibvirtError: Error {
 
   static let buildingPool = "create the storage pool's directory"
 
-  /// Returns the error with `part` as the operation that completes "cannot …".
   func during(_ part: String) -> LibvirtError {
     var fault = self
     fault.part = part
@@ -54,12 +51,10 @@ struct LibvirtError: Error {
 
   var isLostConnection: Bool { isFromTransport && !isDaemonDown }
 
-  /// Whether the object is in the wrong state for the call, such as stopped instead of running.
   var isWrongState: Bool { code == VIR_ERR_OPERATION_INVALID }
 
   var isMissingFile: Bool { code == VIR_ERR_SYSTEM_ERROR && number == ENOENT && !isFromTransport }
 
-  /// Whether a pool cannot start because there is no directory at its path.
   var isMissingDirectory: Bool {
     code == VIR_ERR_SYSTEM_ERROR && [ENOENT, ENOTDIR].contains(number) && !isFromTransport
   }
@@ -95,8 +90,7 @@ struct LibvirtError: Error {
     return english.isDisjoint(with: message.lowercased().split { !$0.isLetter })
   }
 
-  /// Returns a ``ForgeError`` with advice. `action` completes "cannot …", and `subject` names the
-  /// libvirt object.
+  /// Returns the error with advice. `action` completes "cannot …"; `subject` names the object.
   func evaluated(action: String, on subject: String, at uri: String, connectionBroke: Bool)
     -> ForgeError
   {
@@ -166,7 +160,6 @@ func checked(
   return result
 }
 
-/// Calls a C shim function that returns a libvirt object through an output pointer.
 func handle(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtError) -> OpaquePointer {
@@ -191,7 +184,6 @@ func definition(
   }
 }
 
-/// Calls a C shim function that looks up a libvirt object, which may not exist.
 func present(
   _ call: (UnsafeMutablePointer<OpaquePointer?>, UnsafeMutablePointer<clv_error>) -> Int32
 ) throws(LibvirtError) -> OpaquePointer? {

@@ -3,10 +3,8 @@ package import ForgeModel
 
 /// The detection and repair of tap devices that have been detached from their bridge.
 extension LibvirtHypervisor {
-  /// Sets `isDetached` on each running VM whose tap device has left its bridge.
-  ///
-  /// For a local hypervisor, this reads the kernel's state. For a remote one, it checks whether
-  /// libvirt still lists the VM's network port.
+  /// Sets `isDetached` on each running VM whose tap device has left its bridge. On a remote
+  /// hypervisor, the sign is that libvirt does not list the VM's network port.
   func markDetached(among vms: inout [DomainRecord], _ connection: borrowing ConnectHandle)
     throws(LibvirtError)
   {

@@ -210,7 +210,6 @@ extension LibvirtHypervisor {
     return ConsoleLog.tail(of: bytes ?? [], lines: lines)
   }
 
-  /// The number of bytes to read from the end of a console log.
   private static var consoleWindow: Int64 { 65536 }
 
   // Returns the pool volume that contains the domain's console log, or nil if there is none. With

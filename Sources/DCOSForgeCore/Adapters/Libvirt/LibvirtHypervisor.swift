@@ -3,12 +3,10 @@ package import ForgeModel
 package import ForgePorts
 import ForgeSupport
 
-/// A hypervisor behind a local or remote libvirt URI.
-///
-/// It uses only libvirt's API, even for volume contents, so that every URI works. Calls are spread
-/// over a few connections, and each upload has its own, so that a slow call blocks no others.
+/// A hypervisor behind a local or remote libvirt URI. It uses only libvirt's API, even for volume
+/// contents, so that every URI works. Calls are spread over a few connections, and each upload has
+/// its own, so that a slow call blocks no others.
 package final class LibvirtHypervisor: Hypervisor {
-  /// The default number of connections for short calls.
   package static let defaultConnections = 8
 
   /// The name and version of the client library. Reading this property loads the library.
@@ -27,14 +25,13 @@ package final class LibvirtHypervisor: Hypervisor {
   private let callLimit: Duration
   /// Whether the caller only reads, and would rather have no answer than wait for one.
   private let isImpatient: Bool
-  /// The number of calls that have timed out, and have still not returned.
+  /// The number of calls that have timed out and still not returned.
   private let overdueCalls = Locked(0)
 
-  /// Creates a client that connects on the first call.
-  ///
-  /// If `connections` is 1, uploads share that connection, because libvirt's test driver keeps
-  /// separate state for each. `callLimit` is the timeout for a short call: libvirt has none, and a
-  /// daemon whose storage hangs still responds to keepalives.
+  /// Creates a client that connects on first use. If `connections` is 1, uploads share that
+  /// connection, because libvirt's test driver keeps separate state for each. `callLimit` is the
+  /// timeout for a short call: libvirt has none, and a daemon whose storage hangs still answers
+  /// keepalives.
   package init(
     uri: String, connections: Int = LibvirtHypervisor.defaultConnections,
     callLimit: Duration = .seconds(120), patience: Duration? = nil

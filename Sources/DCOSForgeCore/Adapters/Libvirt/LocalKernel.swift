@@ -1,12 +1,10 @@
 import ForgeModel
 import Foundation
 
-/// The facts in `/proc` and `/sys` about a local hypervisor that libvirt's API does not provide.
-///
-/// A local socket may lead into another network namespace, so a device is known only by its MAC
+/// The facts in `/proc` and `/sys` about a local hypervisor that libvirt's API does not provide. A
+/// local socket may lead into another network namespace, so a device is known only by its MAC
 /// address, or by a name that contains the network's UUID.
 struct LocalKernel: Sendable {
-  /// The prefix of every path that is read.
   var root = ""
 
   private func text(_ path: String) -> String? {
@@ -32,7 +30,6 @@ struct LocalKernel: Sendable {
     return device
   }
 
-  /// Returns whether the network device is up, or nil if it does not exist.
   private func isUp(_ device: String) -> Bool? {
     let flags = text("/sys/class/net/\(device)/flags").flatMap { Int($0.dropFirst(2), radix: 16) }
     return flags.map { $0 & Int(IFF_UP) != 0 }

@@ -44,7 +44,6 @@ struct NetworkHandle: ~Copyable {
     try unsafe checked { unsafe clv_network_autostart(pointer, $0) }
   }
 
-  /// Starts the network unless it is running.
   func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_network_start(pointer, $0) }
@@ -53,7 +52,6 @@ struct NetworkHandle: ~Copyable {
     }
   }
 
-  /// Stops the network if it exists and is running.
   func stop() throws(LibvirtError) {
     do {
       try unsafe ignoringNotFound { unsafe clv_network_stop(pointer, $0) }
@@ -67,7 +65,6 @@ struct NetworkHandle: ~Copyable {
 
   /// A section of a running network's definition that can change without a restart.
   enum Section {
-    /// The static DHCP addresses.
     case dhcpHost
     case dnsHost
 

@@ -48,7 +48,6 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Starts the pool unless it is active.
   func start() throws(LibvirtError) {
     do {
       try unsafe checked { unsafe clv_pool_start(pointer, $0) }
@@ -66,7 +65,6 @@ struct PoolHandle: ~Copyable {
     }
   }
 
-  /// Stops the pool if it exists and is active.
   func stop() throws(LibvirtError) {
     do {
       try unsafe ignoringNotFound { unsafe clv_pool_stop(pointer, $0) }
@@ -188,7 +186,6 @@ struct StreamHandle: ~Copyable {
     while !rest.isEmpty { rest = rest.dropFirst(try sendSome(rest)) }
   }
 
-  /// Sends as many bytes as the stream accepts in one call, and returns their number.
   mutating func sendSome(_ bytes: ArraySlice<UInt8>) throws(LibvirtError) -> Int {
     var error = clv_error()
     let count = unsafe bytes.withUnsafeBytes {

@@ -9,20 +9,16 @@ package import ForgeModel
 /// Every call first waits at the ``LeaseFence``, and none waits for a guest. In a canceled task,
 /// every method except ``removeLease(uuid:)`` throws an `interrupted` error without starting.
 package protocol Hypervisor: LeaseStore {
-  /// Returns the host's version, capabilities and free resources.
   func host() async throws(ForgeError) -> HostFacts
 
-  /// Returns the host's network interface of this name. Throws if libvirt has no driver for the
-  /// host's interfaces.
+  /// Returns the host's interface of this name. Throws if libvirt has no interface driver.
   func bridge(_ name: String) async throws(ForgeError) -> BridgeRecord?
 
   /// Lists the networks, sorted by name.
   func networks() async throws(ForgeError) -> [NetworkRecord]
-  /// Defines or redefines a persistent network with autostart, and starts it.
-  ///
-  /// On a running network, host entries change without a restart, and a dnsmasq that has died is
-  /// started again. Changing its subnet, gateway or mode throws, because the guests would be
-  /// disconnected.
+  /// Defines or redefines a persistent network with autostart, and starts it. On a running network,
+  /// host entries change without a restart, and a dead dnsmasq is started again. Changing the
+  /// subnet, gateway or mode throws, because the guests would be disconnected.
   func ensureNetwork(_ definition: NetworkDefinition) async throws(ForgeError)
   /// Stops and undefines the network.
   func removeNetwork(uuid: String) async throws(ForgeError)
@@ -45,9 +41,8 @@ package protocol Hypervisor: LeaseStore {
   func ensurePool(_ definition: PoolDefinition, adoptingFiles: Bool) async throws(ForgeError)
   /// Starts the pool if it is defined, and recreates a missing directory.
   func startPool(uuid: String) async throws(ForgeError)
-  /// Deletes the volumes that `isOurs` selects, and then the pool, or throws if others remain. The
-  /// directory is removed only if it is named after the pool, because any other belongs to the
-  /// operator.
+  /// Deletes the volumes that `isOurs` selects, then the pool, or throws if others remain. The
+  /// directory is removed only if it is named after the pool; any other belongs to the operator.
   func removePool(
     uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError)
@@ -60,11 +55,9 @@ package protocol Hypervisor: LeaseStore {
   /// Returns the records of the named volumes in an active pool, omitting missing and partial ones.
   func volumes(_ names: [String], in pool: String) async throws(ForgeError) -> [VolumeRecord]
 
-  /// Creates a volume and uploads `content` into it, passing the bytes sent so far to `progress`.
-  ///
-  /// The name appears in ``PoolContents/volumes`` only once the upload is complete. The next upload
-  /// replaces an interrupted one, and a checksum mismatch leaves no volume. Cancellation takes
-  /// effect within one chunk.
+  /// Creates a volume and uploads `content`, passing the bytes sent so far to `progress`. Only a
+  /// complete upload appears in ``PoolContents/volumes``. The next upload replaces an interrupted
+  /// one, and a checksum mismatch leaves no volume. Cancellation takes effect within one chunk.
   func uploadVolume(
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
     progress: @escaping @Sendable (Int64) -> Void
@@ -89,7 +82,6 @@ package protocol Hypervisor: LeaseStore {
   ) async throws(ForgeError)
   /// Starts the domain unless it is running, or resumes it if it is paused or saved.
   func startDomain(uuid: String) async throws(ForgeError)
-  /// Sets whether the domain starts when its host boots.
   func setAutostart(_ isOn: Bool, uuid: String) async throws(ForgeError)
 
   /// Brings the network link up, in both the running guest and the persistent definition.
@@ -145,9 +137,7 @@ package protocol SerialConsole: Sendable {
   /// Waits for output and returns it, or an empty array once the console has closed. Throws an
   /// `interrupted` error in a canceled task.
   func receive() async throws(ForgeError) -> [UInt8]
-  /// Sends keyboard input to the VM.
   func send(_ bytes: [UInt8]) async throws(ForgeError)
-  /// Releases the console, so that others can open it.
   func close() async
 }
 

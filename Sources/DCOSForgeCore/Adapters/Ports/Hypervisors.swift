@@ -8,7 +8,6 @@ package struct Hypervisors: Sendable {
   /// The hypervisors that the run skips, with the error from the attempt to reach each.
   package private(set) var excluded: [String: ForgeError] = [:]
 
-  /// Creates a collection of one hypervisor, whose name is the empty string.
   package init(_ only: any Hypervisor) { self.init([("", only)]) }
 
   package init(_ all: [(name: String, hypervisor: any Hypervisor)]) {
@@ -33,7 +32,6 @@ package struct Hypervisors: Sendable {
     return hypervisor
   }
 
-  /// Runs `body` concurrently on every hypervisor, and returns the results by name.
   package func onEach<Value: Sendable>(
     _ body: @escaping @Sendable (String, any Hypervisor) async throws(ForgeError) -> Value
   ) async -> [String: Result<Value, ForgeError>] {

@@ -5,30 +5,24 @@ import ForgeSupport
 /// A source of SSH connections to nodes. `SSHShell`, `OpenSSHShell` and `SimulatedShell` pass the
 /// same contract tests.
 package protocol RemoteShell: Sendable {
-  /// Opens a connection, and verifies that the node presents the expected host key.
+  /// Opens a connection, and verifies the node's host key.
   ///
-  /// Failures throw an `unreachable` error. Its disposition is `final` if the host key is wrong. It
-  /// is `retry` if the node does not respond, refuses or drops the connection, or refuses the
-  /// login, because cloud-init may not have run yet.
-  ///
-  /// `OpenSSHShell` defers the login to the first command, which then throws these errors.
-  /// `timeout` applies to that login, and is separate from the command's own timeout.
+  /// Failures throw an `unreachable` error: `final` for a wrong host key, and `retry` if the node
+  /// is silent, refuses or drops the connection, or refuses the login, as cloud-init may not have
+  /// run yet. `OpenSSHShell` defers the login and its errors to the first command. `timeout` then
+  /// applies to that login, apart from the command's own timeout.
   func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection
 }
 
-/// An open connection to a node, on which many tasks can run commands concurrently.
-///
-/// Once it has broken, every call throws an `unreachable` error with disposition `retry`, and the
-/// caller must reconnect. A canceled call throws an `interrupted` error at once, and the remote
-/// process receives SIGHUP.
+/// An open connection to a node, on which many tasks can run commands concurrently. Once it has
+/// broken, every call throws an `unreachable` error with disposition `retry`; the caller must
+/// reconnect. A canceled call throws `interrupted` at once, and its process receives SIGHUP.
 package protocol NodeConnection: Sendable {
   /// Runs a task and collects its output, passing each chunk in order to `output` on the calling
-  /// task.
-  ///
-  /// A command that a signal kills returns a result. Exceeding `timeout` throws a `timeout` error,
-  /// and exceeding ``NodeTask/outputLimit`` a `step` error; both send SIGHUP to the remote process.
+  /// task. A command that a signal kills returns a result. Exceeding `timeout` throws a `timeout`
+  /// error, and exceeding ``NodeTask/outputLimit`` a `step` error; both send SIGHUP.
   func run(
     _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult
@@ -48,13 +42,10 @@ package protocol NodeConnection: Sendable {
     progress: (@Sendable (Int64) -> Void)?
   ) async throws(ForgeError)
 
-  /// Reads a regular file from the node in chunks, and verifies its SHA-256 at the end.
-  ///
-  /// `receive` is called from the calling task with each chunk, in order, and an error from it ends
-  /// the call. The received data must not be trusted unless the call returns normally.
-  ///
-  /// Throws a `step` error if the file is missing or is not a regular file. If the file changed
-  /// during the read, that error has disposition `retry`.
+  /// Reads a regular file in chunks, and verifies its SHA-256 at the end, so the data must not be
+  /// trusted unless the call returns. `receive` gets the chunks in order on the calling task, and
+  /// an error from it ends the call. Throws a `step` error if the file is missing or not regular,
+  /// and one with disposition `retry` if it changed during the read.
   func download(
     _ path: String, timeout: Duration,
     receive: @escaping @Sendable (RemoteFile, [UInt8]) throws(ForgeError) -> Void
@@ -96,7 +87,6 @@ extension NodeConnection {
 }
 
 extension ForgeError {
-  /// Returns the error for a command that was terminated for printing more than `limit` bytes.
   package static func tooMuchOutput(_ limit: Int, on node: NodeName) -> ForgeError {
     ForgeError(
       .step, "a command printed more than \(limit >> 10) KiB", on: node.description,

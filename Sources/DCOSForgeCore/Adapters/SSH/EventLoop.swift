@@ -64,7 +64,6 @@ final class EventLoop: SerialExecutor {
     }
   }
 
-  /// Makes the thread exit after its current iteration.
   func stop() {
     mailbox.withLock { $0.isStopped = true }
     wake()

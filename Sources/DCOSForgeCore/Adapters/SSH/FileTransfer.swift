@@ -58,9 +58,7 @@ private enum Transfer {
     sync -- "$d" 2>/dev/null || sync
     """
 
-  /// A script that sends the regular file named by its argument.
-  ///
-  /// It prints a line with the size and mode and then the content to standard output, and the
+  /// A script that prints a line with a regular file's size and mode, then its content, and the
   /// SHA-256 to standard error. A growing file is read only up to its initial size. A file that
   /// reports no size, as in `/proc`, may differ between two reads, so it has no checksum.
   static let send = """
@@ -81,10 +79,9 @@ extension CommandChannel {
       + (try ShellCommand.line(["sh", "-c", script, "sh"] + words))
   }
 
-  /// Writes a file on the node atomically, and creates missing directories with mode 0755.
-  ///
-  /// Throws a `configuration` error if the local file cannot be read, and a `step` error if the
-  /// remote one cannot be written. The disposition is `retry` if the content arrived corrupted.
+  /// Writes a file atomically, and creates missing directories with mode 0755. Throws a
+  /// `configuration` error if the local file is unreadable, and a `step` error if the remote one
+  /// cannot be written, with disposition `retry` if the content arrived corrupted.
   package func upload(
     _ content: ByteSource, to path: String, mode: UInt16, timeout: Duration,
     progress: (@Sendable (Int64) -> Void)?
@@ -146,7 +143,6 @@ extension CommandChannel {
 
 /// A parser of the node's output during ``CommandChannel/download(_:timeout:receive:)``.
 struct IncomingFile: ~Copyable {
-  /// An error for output that is malformed or too large.
   struct Refusal: Error {
     var reason: String
   }
@@ -165,7 +161,6 @@ struct IncomingFile: ~Copyable {
 
   /// The end of standard error, which after a successful transfer is the file's checksum.
   var said: String { SSHErrors.oneLine(String(decoding: errors, as: UTF8.self)) }
-  /// The SHA-256 of the content received so far.
   var sum: String { SHA256Sum(hash).description }
 
   /// Consumes a chunk, and returns the file's attributes with any content that the chunk has.
@@ -212,7 +207,6 @@ struct IncomingFile: ~Copyable {
 }
 
 extension SSHErrors {
-  /// Joins the last three lines of the text.
   static func oneLine(_ text: String) -> String {
     text.split(whereSeparator: \.isNewline).suffix(3).joined(separator: " / ")
   }

@@ -4,7 +4,6 @@ import SystemPackage
 
 /// A reader of a remote command's standard input, one chunk at a time.
 final class InputReader {
-  /// The data that follows the content.
   enum Trailer {
     case none
     /// The content's SHA-256 in hexadecimal, and a newline.

@@ -8,7 +8,6 @@ struct CommandRequest: Sendable {
   /// The random string that identifies the markers in the output.
   var nonce: String
   var hasInput = false
-  /// Whether all output is returned in the outcome.
   var collectsOutput = true
   /// Whether errors quote the end of the output, even if it is not collected.
   var includesTailInErrors = false
@@ -19,8 +18,7 @@ struct CommandRequest: Sendable {
   var limit: Int?
   /// Whether killing the command requires `sudo`.
   var isPrivileged = false
-  /// Whether the command is internal, such as one that sends SIGHUP, and must not wait behind
-  /// others.
+  /// Whether the command is internal, such as one that sends SIGHUP, and skips the queue.
   var isControl = false
   var timeout: Duration
 }
@@ -32,7 +30,6 @@ struct CommandOutcome: Sendable {
   var delay = CommandResult.Delay()
 }
 
-/// A chunk of a command's standard input.
 struct InputChunk: Sendable {
   var bytes: [UInt8]
   var isLast: Bool
@@ -93,7 +90,6 @@ final class Operation {
   private(set) var isDelivered: Bool
   /// Whether the caller has stopped waiting, although the command may still be running.
   private(set) var isAbandoned = false
-  /// The time at which the command was sent SIGHUP.
   var hungUpAt: ContinuousClock.Instant?
   private var gracePeriod = hangUpGracePeriod
 
@@ -179,7 +175,6 @@ final class Operation {
 
   private static let tailLength = 400
 
-  /// The last lines of output, for error messages.
   var tail: String {
     let kept = standardError.isEmpty ? standardOutput : standardError
     let bytes = request.includesTailInErrors ? recent : kept

@@ -32,8 +32,7 @@ final class RefusedLogins: Sendable {
     self.pause = pause
   }
 
-  /// Waits until a login may be attempted, or rethrows a recent refusal by the node or its jump
-  /// host.
+  /// Waits until a login may start, or rethrows a recent refusal by the node or its jump host.
   func admit(_ endpoint: NodeEndpoint) async throws(ForgeError) {
     let jumpHost = endpoint.login?.jumpHost
     let targets = [Target(endpoint)] + (jumpHost.map { [Target.jumpHost($0)] } ?? [])
@@ -63,7 +62,6 @@ final class RefusedLogins: Sendable {
     refusals.withLock { $0[Target(endpoint)] = refusal }
   }
 
-  /// Records a failed login to a jump host, with the error output of `ssh`.
   func noteJumpHost(of endpoint: NodeEndpoint, said: String) {
     let jumpHost = endpoint.login?.jumpHost
     // The refusal is remembered for twice as long, because finding its cause took a second failed

@@ -7,16 +7,13 @@ package enum RemoteCommand {
   /// The most bytes in a command line. Linux limits a single argument to 131072 bytes.
   static let lengthLimit = 120_000
 
-  /// Wraps a command so that it prints a start marker and an end marker on both standard output and
-  /// standard error.
+  /// Wraps a command so that it prints start and end markers on standard output and standard error.
+  /// The start markers follow anything that the node's startup files print, and carry the shell's
+  /// process ID. The end markers carry the exit status.
   ///
-  /// The start markers carry the shell's process ID, and the end markers carry the command's exit
-  /// status. Anything that the node's startup files print comes before the start marker.
-  ///
-  /// Only the end markers signal completion, not the end of the streams. A lost connection
-  /// therefore cannot be mistaken for completion, and a child that keeps the streams open cannot
-  /// delay it. The command runs in a subshell to contain `exit` and `exec`, and through `eval` to
-  /// contain syntax errors.
+  /// Only the end markers signal completion, so a lost connection cannot be mistaken for it, and a
+  /// child that keeps the streams open cannot delay it. The command runs in a subshell to contain
+  /// `exit` and `exec`, and through `eval` to contain syntax errors.
   static func framed(_ command: String, nonce: String) throws(ForgeError) -> String {
     let marker = "printf '\\036\(nonce) %s\\n'"
     let line =
@@ -38,10 +35,9 @@ package enum RemoteCommand {
     case rootBash(sudo: String)
   }
 
-  /// Returns a command that runs a script from standard input, and the input to send.
-  ///
-  /// The script's own input is `/dev/null` unless `passesRemainingInput` is true. The nonce must
-  /// follow the script, so a truncated script is never run.
+  /// Returns a command that runs a script from standard input, and the input to send. The script's
+  /// own input is `/dev/null` without `passesRemainingInput`. The nonce must follow the script, so
+  /// a truncated script never runs.
   static func scriptRunner(
     _ script: String, _ interpreter: Interpreter, nonce: String, passesRemainingInput: Bool = false
   ) throws(ForgeError) -> (command: String, input: [UInt8]) {
@@ -82,7 +78,6 @@ package enum RemoteCommand {
     }.joined()
   }
 
-  /// The names of Linux's signal numbers.
   private static let signals: [Int32: String] = [
     1: "HUP", 2: "INT", 3: "QUIT", 4: "ILL", 5: "TRAP", 6: "ABRT", 7: "BUS", 8: "FPE", 9: "KILL",
     10: "USR1", 11: "SEGV", 12: "USR2", 13: "PIPE", 14: "ALRM", 15: "TERM", 24: "XCPU", 25: "XFSZ",
@@ -109,7 +104,6 @@ package struct FrameReader {
   private(set) var noise: [UInt8] = []
   /// The remote shell's process ID, from the start marker.
   private(set) var processID: Int32?
-  /// The command's exit status, from the end marker.
   private(set) var status: Int32?
 
   private static let noiseLimit = 2048
@@ -173,7 +167,6 @@ package struct FrameReader {
     }
   }
 
-  /// Returns the index of a partial marker at the end of `bytes`, or else `endIndex`.
   private func startOfPossibleMarker(in bytes: ArraySlice<UInt8>) -> Int {
     let tail = bytes.suffix(marker.count - 1)
     guard let start = tail.lastIndex(of: marker[0]), marker.starts(with: tail[start...]) else {

@@ -28,9 +28,8 @@ package final class SSHConnection: CommandChannel {
   }
 
   /// Runs a command line of at most ``RemoteCommand/lengthLimit`` quoted bytes in the login shell.
-  ///
-  /// `output` is called from the calling task, and while it runs, at most 256 KiB more is read.
-  /// Without `input`, standard input is empty. Without `collectsOutput`, memory use stays bounded.
+  /// `output` runs on the calling task, and meanwhile at most 256 KiB more is read. Without
+  /// `input`, standard input is empty. Without `collectsOutput`, memory use stays bounded.
   package func execute(
     _ command: String, input: ByteSource? = nil, timeout: Duration, collectsOutput: Bool = true,
     output: (@Sendable (OutputChunk) -> Void)? = nil

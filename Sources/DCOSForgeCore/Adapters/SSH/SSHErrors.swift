@@ -162,6 +162,5 @@ package enum SSHErrors {
 }
 
 extension NodeEndpoint {
-  /// The host name or `address:port`, for messages.
   var place: String { login?.host ?? "\(address):\(port)" }
 }

@@ -65,9 +65,8 @@ actor SSHReactor {
     }
   }
 
-  /// Waits for a handshake slot or cancellation, with no socket open. sshd's listen queue takes
-  /// only 128 connections, and those that it has accepted count against `MaxStartups` and
-  /// `LoginGraceTime`.
+  /// Waits for a handshake slot or cancellation, with no socket open. sshd's listen queue holds
+  /// only 128 connections, and accepted ones count against `MaxStartups` and `LoginGraceTime`.
   private func takeSlot(_ id: UInt64) async {
     if slots.count < settings.handshakeLimit {
       slots.insert(id)
@@ -86,7 +85,6 @@ actor SSHReactor {
     }
   }
 
-  /// Waits at most two seconds for the session's abandoned commands to exit.
   func waitForAbandonedCommands(_ id: UInt64) async {
     let limit = ContinuousClock.now + Operation.hangUpGracePeriod
     while let session = sessions[id], session.hasAbandonedCommands, ContinuousClock.now < limit {
@@ -103,7 +101,6 @@ actor SSHReactor {
     if let error { session.fail(with: error) } else { session.close() }
   }
 
-  /// Closes and removes a session that no caller can use anymore.
   func forget(_ id: UInt64) {
     close(id)
     sessions[id] = nil
@@ -200,7 +197,6 @@ actor SSHReactor {
   }
 }
 
-/// The identity of a running command in calls to `SSHReactor`.
 struct RunningCommand: Sendable {
   var id: UInt64
   var session: UInt64

@@ -8,7 +8,6 @@ package final class SSHShell: RemoteShell {
   /// A function that returns the path of a local socket forwarded to a node's sshd.
   package typealias Tunnel = @Sendable (NodeEndpoint) async throws(ForgeError) -> String
 
-  /// The name and version of the libssh2 library.
   package static var library: String {
     unsafe libssh2_version(0).map { unsafe "libssh2 " + String(cString: $0) } ?? "libssh2"
   }

@@ -4,7 +4,6 @@ import ForgeSupport
 
 /// An SSH server's unencrypted banner and KEXINIT algorithms (RFC 4253 sections 4.2 and 7.1).
 package struct ServerOffer: Equatable {
-  /// An interpretation of a peer's first bytes.
   enum Reading: Equatable {
     case offer(ServerOffer)
     /// An SSH banner without a complete KEXINIT message.

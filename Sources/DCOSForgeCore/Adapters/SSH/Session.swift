@@ -2,8 +2,6 @@ import ForgeModel
 import ForgeSupport
 
 /// The state machine of one connection, which ``SSHReactor`` drives on its thread only.
-/// ``pump(_:)`` does all work that needs no waiting, and ``tick(_:)`` handles timeouts and
-/// keepalives.
 final class Session {
   enum Phase {
     case connecting, exchangingKeys, loggingIn, open, failed
@@ -12,8 +10,8 @@ final class Session {
   /// The approximate limit on bytes received per turn, so that other sessions get theirs.
   private static let budget = 1 << 20
   private static let roundLimit = 64
-  /// The bytes after which a peer that has not finished the key exchange and login is not an sshd.
-  /// The two take about 4 KiB.
+  /// The byte count at which a peer that has not finished the key exchange and login cannot be an
+  /// sshd. Those take about 4 KiB.
   private static let handshakeBytesLimit = 256 << 10
   /// The time after which a pending TCP connection stops counting toward the handshake limit.
   private static let slotTimeout = Duration.milliseconds(200)
@@ -31,7 +29,6 @@ final class Session {
   private(set) var phase: Phase
   /// The error that every call throws once the session has failed.
   private(set) var failure: ForgeError?
-  /// Whether the session is queued for the next turn of the event loop.
   var isScheduled = false
 
   private var connectWaiter: CheckedContinuation<Result<Void, ForgeError>, Never>?
@@ -217,7 +214,6 @@ final class Session {
     return true
   }
 
-  /// Checks whether the pending TCP connection has succeeded.
   func socketIsReady() {
     guard phase == .connecting else { return }
     do {

@@ -141,7 +141,6 @@ extension Session {
     return moved
   }
 
-  /// Whether an abandoned command is still running, or is still being sent SIGHUP.
   var hasAbandonedCommands: Bool {
     phase == .open
       && operations.contains {

@@ -28,7 +28,6 @@ package struct SSHLibraryError: Error, Hashable {
 /// A nonblocking TCP connection and its libssh2 session. A result of `false` or `nil` means that
 /// the call must be repeated when more data has arrived.
 @safe struct Transport: ~Copyable {
-  /// The result of one read from the socket.
   enum Fill {
     case nothing
     case bytes(Int)
@@ -76,7 +75,6 @@ package struct SSHLibraryError: Error, Hashable {
 
   // MARK: Bytes
 
-  /// Throws if the nonblocking connection attempt has failed.
   func checkConnected() throws(SSHLibraryError) {
     var error = cssh2_error()
     guard unsafe cssh2_connect_result(descriptor, &error) == 0 else { throw SSHLibraryError(error) }
@@ -102,7 +100,6 @@ package struct SSHLibraryError: Error, Hashable {
   /// The number of received bytes that libssh2 has not consumed.
   var unread: Int { unsafe cssh2_unread(raw) }
   func acknowledgeQuickly() { unsafe cssh2_acknowledge_quickly(raw) }
-  /// The number of bytes received so far.
   var received: UInt64 { unsafe cssh2_received(raw) }
   /// The first bytes received, at most 4096.
   var head: [UInt8] {

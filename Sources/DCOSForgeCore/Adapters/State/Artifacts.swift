@@ -16,10 +16,8 @@ package struct Artifacts: Sendable {
   private let progress: @Sendable (String, Int64, Int64) -> Void
 
   /// Creates a store with checksums and images in `cache`, and installers in `downloads` next to
-  /// it.
-  ///
-  /// With `isReadOnly`, no file is created, moved or removed. `progress` receives the activity, the
-  /// bytes transferred, and the total size, which is 0 if unknown.
+  /// it. With `isReadOnly`, no file is created, moved or removed. `progress` receives the activity,
+  /// the bytes transferred, and the total size, or 0 if that is unknown.
   package init(
     cache: String, isReadOnly: Bool = false,
     progress: @escaping @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
@@ -116,7 +114,6 @@ package struct Artifacts: Sendable {
     }
   }
 
-  /// Returns the file system path of a local source, which may be a `file://` URL.
   package static func localPath(_ source: ArtifactSource) -> String {
     // Parse it as a URL, because RFC 8089 allows `localhost` as the host and escapes such as %20.
     source.location.hasPrefix("file://")

@@ -4,9 +4,8 @@ internal import FoundationEssentials
 internal import Glibc
 package import SystemPackage
 
-/// A local file that is written under a temporary name, and removed unless it is finished.
-///
-/// A symbolic link's target is replaced, as with `cp`. Anything but a regular file is refused.
+/// A local file that is written under a temporary name, and removed unless it is finished. A
+/// symbolic link's target is replaced, as with `cp`. Anything but a regular file is refused.
 package final class AtomicFile: Sendable {
   /// The temporary file.
   package let file: FileDescriptor
@@ -16,7 +15,6 @@ package final class AtomicFile: Sendable {
   private let written = Locked<Int64>(0)
   private let isOpen = Locked(true)
 
-  /// Creates the temporary file with mode 0600 in the destination's directory.
   package init(at path: String) throws(ForgeError) {
     self.path = path
     target = try Self.place(path)
@@ -78,7 +76,6 @@ package final class AtomicFile: Sendable {
     if wasOpen { try file.close() }
   }
 
-  /// Returns the path to replace, following a symbolic link. Throws if it is not a regular file.
   package static func place(_ path: String) throws(ForgeError) -> String {
     var status = stat()
     // stat makes the kernel follow the link, and the kernel refuses a link that another user has

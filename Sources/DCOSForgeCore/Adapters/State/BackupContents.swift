@@ -80,8 +80,7 @@ final class BackupContents {
     hash = SHA256()
   }
 
-  /// Returns the integrity of an etcd or IAM database file. It is optional, so a missing one is
-  /// intact.
+  /// Returns the integrity of an optional etcd or IAM database. A missing one counts as intact.
   func integrity(of name: String) -> FileIntegrity {
     sums[name] == nil ? .intact : dumps[name]?.integrity(as: name) ?? etcd.integrity
   }

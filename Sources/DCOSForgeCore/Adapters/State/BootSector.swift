@@ -6,9 +6,8 @@ enum BootSector {
   /// The compressed cluster that begins with the sector, followed by whatever comes next.
   case deflated([UInt8]), zstd([UInt8])
 
-  /// Whether the disk has a GUID partition table and no code for a BIOS to run. It is false if the
-  /// sector cannot be read. The layout is the protective MBR of the UEFI specification, section
-  /// 5.2.3.
+  /// Whether the disk has a GUID partition table and no BIOS boot code, or false if it is
+  /// unreadable. The layout is the protective MBR of the UEFI specification, section 5.2.3.
   var bootsOnlyFromUEFI: Bool {
     get async {
       let sector = await bytes

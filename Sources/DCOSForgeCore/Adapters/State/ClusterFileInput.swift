@@ -7,7 +7,6 @@ import SystemPackage
 
 /// The bytes of the cluster file and the location that they were read from.
 package struct ClusterFileInput: Sendable {
-  /// The name for errors and warnings.
   package var name: String
   package var bytes: [UInt8]
   /// The absolute directory against which the file's relative paths are resolved.
@@ -17,7 +16,6 @@ package struct ClusterFileInput: Sendable {
   /// Warnings about ignored files with similar names in the same directory.
   package var findings: [Finding] = []
 
-  /// The environment variable that names the cluster file if the command line does not.
   package static let variable = "DCOSFORGE_CONFIG"
 
   /// Loads `path`, or else `$DCOSFORGE_CONFIG`, or else `dcosforge.yaml`. Only the last may be

@@ -10,11 +10,10 @@ internal import SystemPackage
 
 /// An exclusive `flock` on a cluster's state directory, which ends when its process dies.
 package struct ClusterLock: ~Copyable {
-  /// The identity of this lock, which is stored in the run's lease.
-  ///
-  /// If a run finds a lease with its own origin, the run that took it must be dead, because both
-  /// cannot hold the same lock. The value is a digest of the kernel's boot ID and the lock file's
-  /// device and inode, which unlike machine IDs, paths and contents, cloned machines do not share.
+  /// The identity of this lock, as stored in the run's lease. A lease with a run's own origin is
+  /// from a dead run, because two cannot hold the same lock. The value is a digest of the kernel's
+  /// boot ID and the lock file's device and inode. Cloned machines share machine IDs, paths and
+  /// contents, but not these.
   package let origin: String
   private let file: FileDescriptor
 
@@ -59,7 +58,6 @@ package struct ClusterLock: ~Copyable {
     }
   }
 
-  /// Throws if the file system that contains `path` does not support `flock`.
   static func checkSupport(at path: String) throws(ForgeError) {
     guard let file = try? FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec)
     else { return }

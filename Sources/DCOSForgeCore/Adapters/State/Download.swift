@@ -8,16 +8,13 @@ internal import Glibc
 internal import Subprocess
 internal import SystemPackage
 
-/// A download with curl that resumes where an earlier attempt or run stopped.
-///
-/// The data goes to `PATH.partial`, whose lock curl inherits, so a new run waits for any curl that
-/// a killed run left behind. `PATH.headers` has the headers of the response that delivered the
-/// first byte.
+/// A download with curl that resumes where an earlier attempt or run stopped. The data goes to
+/// `PATH.partial`, whose lock curl inherits, so a new run waits for any curl that a killed run left
+/// behind. `PATH.headers` belongs to the response that delivered the first byte.
 struct Download: Sendable {
   let source: ArtifactSource
   /// The name of the file in error messages.
   let what: String
-  /// The path of the complete file.
   let path: String
   let clock = SystemClock()
 
@@ -34,7 +31,6 @@ struct Download: Sendable {
   /// curl's exit code for a server that answers a range request with the whole file.
   private static let cannotResume: Int32 = 33
 
-  /// Downloads the file unless it exists.
   func run(
     advice: String, progress: @escaping @Sendable (Int64, Int64) -> Void
   ) async throws(ForgeError) {

@@ -86,7 +86,6 @@ extension StateDirectory {
     return path
   }
 
-  /// Returns the journal records of the last run, one per line.
   package func lastRun() -> Result<String, ForgeError> {
     do throws(ForgeError) {
       guard let bytes = try PrivateFile.readEnd(of: journalPath, limit: Self.lastRunLimit) else {
@@ -100,8 +99,7 @@ extension StateDirectory {
     }
   }
 
-  /// Returns the contents of the cluster's private key files, which must be redacted from all
-  /// output.
+  /// Returns the contents of the private key files, which must be redacted from all output.
   package func secrets(user: KeyPair, _ keys: ClusterKeys) -> [String] {
     [user.privateKeyFile]
       + keys.hosts.sorted { $0.key < $1.key }.map(\.value.key.privateText)

@@ -15,7 +15,6 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// The key for the file's location in the cluster file.
   var key: String {
     switch self {
     case .image: "image.source"
@@ -38,7 +37,6 @@ package enum Artifact: Sendable {
     }
   }
 
-  /// The expected format, for error messages.
   var wanted: String {
     switch self {
     case .image: "a qcow2 image"
@@ -130,8 +128,7 @@ enum FileFormat: String, CaseIterable {
     return hasBacking || hasDataFile
   }
 
-  /// Returns the virtual size of a qcow2 image, or nil if the header is short or the size
-  /// impossible.
+  /// Returns a qcow2 image's virtual size, or nil if the header is short or the size impossible.
   static func virtualSize(ofImage head: [UInt8]) -> ByteCount? {
     guard head.count > 31 else { return nil }
     let size = head[24..<32].reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
@@ -150,7 +147,6 @@ enum FileFormat: String, CaseIterable {
     }
   }
 
-  /// Returns the advice for an input file that wrongly has this format.
   func advice(for artifact: Artifact, from source: ArtifactSource) -> String {
     let download = source.isRemote ? "download it, " : ""
     let isPackage = source.location.lowercased().contains(/\.(box|ova|tgz|tar\.\w+)($|\?)/)

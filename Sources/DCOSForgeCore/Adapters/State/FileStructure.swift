@@ -42,7 +42,6 @@ struct FileStructure {
 
   let file: FileDescriptor
   let size: UInt64
-  /// The first ``FileFormat/headLength`` bytes of the file.
   let head: [UInt8]
 
   var damage: Damage? {

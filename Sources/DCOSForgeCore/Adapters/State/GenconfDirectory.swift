@@ -40,7 +40,6 @@ package struct GenconfDirectory: Sendable {
     /// Warnings about files that are ignored or must not be there.
     package var warnings: [Finding] = []
 
-    /// The files under the paths that DC/OS's installer expects, such as `genconf/config.yaml`.
     package var asInstallerSees: GenconfContents {
       let pairs = files.map { ("genconf/" + $0.key, $0.value) } + [("genconf/config.yaml", config)]
       return GenconfContents(
@@ -48,7 +47,6 @@ package struct GenconfDirectory: Sendable {
         checkDirectoryHasSubdirectory: checkDirectoryHasSubdirectory)
     }
 
-    /// Evaluates the configuration for a cluster as the DC/OS installer would.
     package func evaluated(for cluster: ClusterSpec) -> EvaluatedGenconf {
       EvaluatedGenconf(
         config: config, file: configPath, contents: asInstallerSees, for: cluster)
@@ -68,8 +66,7 @@ package struct GenconfDirectory: Sendable {
     return files
   }
 
-  /// Reads a cluster's files and fills in the parameters derived from its nodes, without
-  /// validation.
+  /// Reads the files and fills in the parameters derived from the nodes, without validation.
   package static func filled(for cluster: ClusterSpec) throws(ForgeError) -> GenconfFiles {
     let files = try GenconfDirectory(of: cluster).read()
     return files.with(
@@ -124,7 +121,6 @@ package struct GenconfDirectory: Sendable {
       hint: "remove it: DC/OS adds that file itself")
   }
 
-  /// The files whose names resemble an expected name.
   private var similarNames: [(name: String, wanted: String)] {
     (Self.configNames + ["ip-detect", "check_bins"]).flatMap { wanted in
       SimilarFiles.beside(path + "/" + wanted).filter { !NumberedCopy.isCopy($0) }.map {
@@ -133,7 +129,6 @@ package struct GenconfDirectory: Sendable {
     }
   }
 
-  /// The files that `init` writes and that this directory lacks.
   package var missing: [ShippedGenconf.File] {
     ShippedGenconf.starter.filter { file in
       let names = Self.configNames.contains(file.name) ? Self.configNames : [file.name]

@@ -7,9 +7,8 @@ import Subprocess
 import SystemPackage
 
 /// The packages from which `recover-installer` rebuilds an installer, in a directory next to it.
-///
 /// Each `ID.tar.xz` has an `ID.tar.xz.done` with the digest of the package's files and the
-/// archive's checksum, so a later run reuses exactly the packages that are complete and unchanged.
+/// archive's checksum, so a later run reuses only complete and unchanged packages.
 package final class InstallerParts: Sendable {
   /// A function that receives the next bytes of a tar archive.
   package typealias Writer = @Sendable ([UInt8]) async throws(ForgeError) -> Void
@@ -18,8 +17,7 @@ package final class InstallerParts: Sendable {
   private let path: String
   private let lock: FileDescriptor
 
-  /// Prepares the directory for an installer at `path`. Throws if that exists or another run is
-  /// writing it.
+  /// Prepares the directory. Throws if an installer exists at `path` or another run writes it.
   package init(for path: String) throws(ForgeError) {
     self.path = path
     directory = path + ".dcosforge-partial"

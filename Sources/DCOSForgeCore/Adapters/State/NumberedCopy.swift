@@ -4,10 +4,8 @@ internal import FoundationEssentials
 /// A copy of a file that `--force` replaces, named in the style of `cp --backup=numbered`.
 package enum NumberedCopy {
   /// Copies a file to `PATH.~N~` and returns that path, or nil if it is missing or equals
-  /// `content`.
-  ///
-  /// The copy of `check_bins/NAME` is `check_bins.NAME.~N~`, because DC/OS packages and hashes
-  /// every file in that directory (`gen/build_deploy/bash.py`).
+  /// `content`. The copy of `check_bins/NAME` is `check_bins.NAME.~N~`, because DC/OS packages and
+  /// hashes every file in that directory (`gen/build_deploy/bash.py`).
   package static func keep(_ path: String, unlessItIs content: [UInt8]?) throws(ForgeError)
     -> String?
   {

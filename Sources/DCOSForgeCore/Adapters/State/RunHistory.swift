@@ -15,7 +15,6 @@ package struct RunHistory: Sendable {
     case killed
   }
 
-  /// The runs, in the order in which they started.
   package let runs: [PastRun]
   /// Messages about the parts of the journal that were not read.
   package let gaps: [String]
@@ -28,7 +27,6 @@ package struct RunHistory: Sendable {
     self.isHeld = isHeld
   }
 
-  /// Returns the numbered run, or the latest if `number` is nil.
   package func run(_ number: Int?) throws(ForgeError) -> PastRun {
     guard let last = runs.last else {
       throw ForgeError(
@@ -49,7 +47,6 @@ package struct RunHistory: Sendable {
     return isHeld && run.number == runs.count ? .running : .killed
   }
 
-  /// Returns the last finished run of the same command before `run`.
   package func predecessor(of run: PastRun) -> PastRun? {
     runs.prefix(max(0, run.number - 1)).last { $0.command == run.command && $0.status != nil }
   }
@@ -59,7 +56,6 @@ extension RunHistory {
   /// The most runs that an estimate uses, because older ones may belong to a different cluster.
   private static let estimateRunCount = 10
 
-  /// Estimates the plan's duration from recent runs.
   package func estimate(_ plan: Plan, of spec: ClusterSpec) -> RunEstimate? {
     let past = runs.filter { $0.status != nil && $0.planned > 0 }.suffix(Self.estimateRunCount)
     return RunEstimate(plan, of: spec, from: past.map(\.records))

@@ -8,7 +8,6 @@ internal import SystemPackage
 package struct SiteFiles: Sendable {
   /// The contents of each usable file, by path.
   package private(set) var texts: [String: String] = [:]
-  /// One error for each file that cannot be used.
   package private(set) var errors: [ForgeError] = []
   private var contentWarnings: [ForgeError] = []
   /// The latest expiry among each file's certificates, in Unix seconds.
@@ -26,8 +25,7 @@ package struct SiteFiles: Sendable {
     }
   }
 
-  /// Returns warnings about files that are usable but probably wrong. `now` is in Unix
-  /// milliseconds.
+  /// Returns warnings about usable but probably wrong files. `now` is in Unix milliseconds.
   package func warnings(at now: Int64) -> [ForgeError] {
     contentWarnings
       + expiries.filter { $0.seconds < now / 1000 }.map {
@@ -97,8 +95,7 @@ package struct SiteFiles: Sendable {
 
   private typealias Cause = (text: String, advice: String)
 
-  /// Describes an object that is not a PEM certificate. `form` is openssl's option for its
-  /// encoding.
+  /// Describes an object that is not a PEM certificate. `form` is openssl's encoding option.
   private static func cause(_ object: DERObject, form: String) -> Cause {
     let (name, command) =
       switch object {
@@ -109,7 +106,6 @@ package struct SiteFiles: Sendable {
     return ("it is \(name)", "convert it with `openssl \(command) -in FILE -out NEW`")
   }
 
-  /// Describes what the text contains instead of a usable certificate.
   private static func cause(in text: String) -> Cause {
     if text.contains("BEGIN PKCS7") { return cause(.pkcs7, form: "") }
     if text.contains("BEGIN TRUSTED CERTIFICATE") {
@@ -148,7 +144,6 @@ package struct SiteFiles: Sendable {
     return nil
   }
 
-  /// Decodes valid UTF-8 without any byte order mark, and converts CRLF to LF.
   private static func text(_ bytes: [UInt8]) -> String? {
     let plain = bytes.trimmingPrefix(SavedText.byteOrderMark).replacing([0x0D, 0x0A], with: [0x0A])
     return String(validating: plain, as: UTF8.self)

@@ -36,7 +36,6 @@ package final class Spool: Sendable {
     }
   }
 
-  /// Appends the rest of `source`.
   package func take(_ source: FileDescriptor) throws(ForgeError) {
     while true {
       let piece: [UInt8]

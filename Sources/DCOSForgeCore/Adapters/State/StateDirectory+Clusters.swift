@@ -35,15 +35,13 @@ extension StateDirectory {
     return directory
   }
 
-  /// Returns the cluster's hypervisor URIs that are not recorded yet.
   package func unrecorded(of spec: ClusterSpec) throws(ForgeError) -> [String] {
     let known = Set(try entries().map(\.uri))
     return spec.hypervisors.map(\.uri).filter { !known.contains($0) }
   }
 
   /// Records new hypervisors, given as host names by URI. A cluster that shares none with a
-  /// recorded one gets a copy of the first cluster's generations, because it has been using those
-  /// so far.
+  /// recorded one gets a copy of the first cluster's generations, which it has used so far.
   package func record(_ hostNames: [String: String], of spec: ClusterSpec) throws(ForgeError) {
     guard !hostNames.isEmpty else { return }
     let old = try entries()

@@ -37,6 +37,8 @@ extension StateDirectory {
   package func writeKnownHosts(
     of spec: ClusterSpec, keys: ClusterKeys, oldHostKeys: [NodeName: [UInt8]] = [:]
   ) throws(ForgeError) {
+    // An imported cluster uses the operator's own file, and may share its name with a created one.
+    guard spec.imported == nil else { return }
     var known = ""
     for node in spec.nodes where node.existing?.login == nil && keys.missing[node.name] == nil {
       let current = node.existing?.hostKey ?? keys.hosts[node.name]?.key.publicBytes
@@ -60,7 +62,6 @@ extension StateDirectory {
     try keys(for: spec) { _ in false }
   }
 
-  /// Saves a user key that is about to be given to a VM, unless one is already saved.
   package func save(userKey: KeyPair) throws(ForgeError) {
     guard try text(of: userKeyPath) == nil else { return }
     try PrivateFile.write(userKey.privateKeyFile.utf8, to: userKeyPath, replacing: false)
@@ -225,7 +226,6 @@ extension StateDirectory {
     return max(own, committedGenerations ?? 1)
   }
 
-  /// Parses a generation, which must be in canonical form.
   private static func count(_ text: some StringProtocol) -> Int? {
     let digits = text.hasSuffix("\n") ? text.dropLast() : text[...]
     guard let count = Int(digits), String(count) == digits,

@@ -13,8 +13,7 @@ package struct StateDirectory: Sendable {
 
   var generationsPath: String { path + (cluster == 1 ? "/hosts" : "/generations-\(cluster)") }
 
-  /// Refers to the cluster's directory under `root`, which need not exist. Throws if other users
-  /// could tamper with it.
+  /// Refers to the cluster's directory, which need not exist. Throws if others could alter it.
   package init(root: String, cluster: String) throws(ForgeError) {
     guard !root.isEmpty else {
       throw ForgeError(
@@ -25,7 +24,6 @@ package struct StateDirectory: Sendable {
     try PrivateFile.checkDirectory(path)
   }
 
-  /// Creates the directory, if it is missing, with mode 0700.
   func make() throws(ForgeError) {
     DirectoryInfo(path: path).makeParentsForSudoUser()
     try PrivateFile.makeDirectory(path + "/hosts")

@@ -16,7 +16,6 @@ struct Tarball {
 
   let path: String
 
-  /// Whether the file begins with an uncompressed tar header.
   var isPlain: Bool {
     let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return false }

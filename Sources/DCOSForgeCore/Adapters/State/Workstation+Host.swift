@@ -4,7 +4,6 @@ internal import Glibc
 
 /// Facts about the local host that libvirt does not report.
 extension Workstation {
-  /// Returns the network interfaces by name, or none if they cannot be listed.
   static func currentInterfaces() -> [String: Interface] {
     var list: UnsafeMutablePointer<ifaddrs>?
     guard unsafe getifaddrs(&list) == 0 else { return [:] }

@@ -88,12 +88,10 @@ package struct DirectoryInfo {
 
   var nearest: String { ancestors.last ?? "/" }
 
-  /// The path components that do not exist yet.
   private var missing: [String] {
     path.split(separator: "/").dropFirst(ancestors.count - 1).map(String.init)
   }
 
-  /// The path with symbolic links resolved.
   package var resolved: String {
     let real = URL(filePath: nearest).resolvingSymlinksInPath().path
     return "/" + (real.split(separator: "/").map(String.init) + missing).joined(separator: "/")
@@ -121,9 +119,8 @@ package struct DirectoryInfo {
     return unsafe stat(path, &facts) == 0 && facts.st_uid == geteuid()
   }
 
-  /// Under sudo, creates the missing parent directories and gives them to the invoking user.
-  /// Otherwise, `sudo -E` could create a root-owned `~/.local` and lock the user out of part of
-  /// their own home directory.
+  /// Under sudo, creates the missing parent directories for the invoking user. Otherwise, `sudo -E`
+  /// could create a root-owned `~/.local` and lock the user out of it.
   func makeParentsForSudoUser() {
     var facts = stat()
     var parent = nearest
@@ -150,7 +147,6 @@ package struct DirectoryInfo {
     return defect ?? (isDenied ? "qemu:///session runs as this user, who cannot write there" : nil)
   }
 
-  /// Whether this process can write to the path, or to its nearest existing ancestor.
   package var isWritable: Bool { unsafe access(nearest, W_OK | X_OK) == 0 }
 
   /// The free space that is available to unprivileged users.

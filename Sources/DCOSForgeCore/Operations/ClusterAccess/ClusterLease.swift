@@ -53,11 +53,10 @@ package struct ClusterLease: Sendable {
     self.report = report
   }
 
-  /// Runs `body` while holding the lease, waiting until `deadline` if another run holds it.
-  ///
-  /// While a renewal is overdue, `body` waits at its ``LeaseFence``. If the lease is lost, `body`
-  /// is canceled and awaited. The error is `locked` if another run has the lease, and `hypervisor`
-  /// if it cannot be renewed in time.
+  /// Runs `body` under the lease, waiting until `deadline` if another run holds it. While a renewal
+  /// is overdue, `body` waits at its ``LeaseFence``. If the lease is lost, `body` is canceled and
+  /// awaited. The error is `locked` if another run has the lease, and `hypervisor` if it cannot be
+  /// renewed in time.
   package func hold<Value: Sendable>(
     until deadline: Moment, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
@@ -116,8 +115,7 @@ package struct ClusterLease: Sendable {
 
   // MARK: Acquiring the lease
 
-  /// Acquires the lease. The returned time precedes its creation, so its age is never
-  /// underestimated.
+  /// Acquires the lease. The returned time precedes its creation, so as not to understate its age.
   private func acquire(until deadline: Moment) async throws(ForgeError) -> Renewal {
     for _ in 1...Self.maxAcquireAttempts {
       if let dead = try await deadLease(until: deadline) {
@@ -307,7 +305,6 @@ package struct ClusterLease: Sendable {
       disposition: .final)
   }
 
-  /// Throws once the last successful renewal is older than ``holdLimit``.
   private func watch(_ last: Locked<Renewal>) async throws(ForgeError) {
     var wasLate = false
     while true {

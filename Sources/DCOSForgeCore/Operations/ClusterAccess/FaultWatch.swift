@@ -40,7 +40,6 @@ package struct FaultWatch {
     lastCheck = clock.now
   }
 
-  /// Whether the next call of `pending` looks at the nodes.
   package var isDue: Bool { clock.now.since(lastCheck) >= Self.interval }
 
   /// Returns the poll result for an unmet condition, which is a failure if waiting cannot help. The

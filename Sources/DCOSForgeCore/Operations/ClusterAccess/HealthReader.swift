@@ -14,12 +14,10 @@ package struct HealthReader: Sendable {
   package let connections: NodeConnections
   /// The timeout for connecting to one node and receiving its response.
   private var nodeTimeout: Duration
-  /// Whether to run DC/OS's own checks and skip the hypervisors' capacity, as waiting steps
-  /// require.
+  /// Whether to run DC/OS's own checks and skip the hypervisors' capacity, for waiting steps.
   private let runsChecks: Bool
   /// Whether the masters ping each other, which takes one to two seconds.
   package var pingsPeers = false
-  /// Whether the built-in default cluster is used, for lack of a cluster file.
   package var isBuiltIn = false
   /// The cluster's SSH keys, or nil within a run, which has already verified them.
   private var keys: ClusterKeys?
@@ -36,7 +34,6 @@ package struct HealthReader: Sendable {
   /// The least time that a waiting step gives a node to respond, including DC/OS's own checks.
   private static let gateTimeout = Duration.seconds(45)
 
-  /// Creates a reader with its own connections, for the commands that report health.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, nodeTimeout: Duration?
   ) {
@@ -48,7 +45,6 @@ package struct HealthReader: Sendable {
     self.keys = keys
   }
 
-  /// Creates a reader for the steps that wait for nodes to become healthy.
   package init(
     gating spec: ClusterSpec, context: ForgeContext, connections: NodeConnections,
     runsChecks: Bool = true
@@ -111,7 +107,6 @@ package struct HealthReader: Sendable {
       .read().replicas
   }
 
-  /// Queries the nodes that are missing from `observations`, and evaluates all nodes.
   private func complete(_ observations: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let due = spec.nodes.filter { observations[$0.name] == nil }
     let paths = PathPlan(spec, hour: Int(context.clock.wallMilliseconds / 3_600_000))
@@ -298,7 +293,6 @@ package struct HealthReader: Sendable {
     }.compactMapValues { try? $0.get() }
   }
 
-  /// Describes how the cluster would fare if one of its hypervisors failed.
   private func hostFailureTolerance(_ domains: [DomainRecord]) async -> String? {
     guard spec.hypervisors.count > 1 else { return nil }
     let hosts = await context.hypervisors.onEach { (_, hypervisor) async throws(ForgeError) in

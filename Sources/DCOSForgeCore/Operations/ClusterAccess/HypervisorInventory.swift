@@ -53,7 +53,6 @@ package struct HypervisorInventory: Sendable {
 package struct PoolListing: Sendable {
   /// The names of the volumes, except for partially uploaded ones.
   package let volumes: Set<String>
-  /// The prepared layers among ``volumes``.
   package let layers: Set<String>
 
   package init(_ volumes: [String]) {

@@ -6,10 +6,9 @@ extension Hypervisors {
   /// Sets `supersededOn` for each kept disk that is a stale copy left by a VM migration.
   ///
   /// A shared pool also lists the VM's own disk on the other hypervisor, and libvirt does not
-  /// report a file's identity. The kept disk is therefore read before and after the VM's disk. If
-  /// it is unchanged and yet differs from the VM's disk, it appears to be a separate file. NFS
-  /// caches timestamps, so ``LossGate`` still requires a ``PoolProbe`` before it touches such a
-  /// disk.
+  /// report a file's identity. So the kept disk is read before and after the VM's disk: if it is
+  /// unchanged, yet differs from that disk, it appears to be a separate file. NFS caches
+  /// timestamps, so ``LossGate`` still requires a ``PoolProbe`` before it touches such a disk.
   func markingStaleCopies(
     in all: [String: Result<ObservedHypervisor, ForgeError>], of identity: ClusterIdentity
   ) async -> [String: Result<ObservedHypervisor, ForgeError>] {

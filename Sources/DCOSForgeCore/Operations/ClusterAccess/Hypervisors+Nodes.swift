@@ -6,7 +6,6 @@ extension Hypervisors {
     try await named(domain.hypervisor).addresses(uuid: domain.uuid)
   }
 
-  /// Returns the end of a VM's serial console log, which is empty if it cannot be read.
   package func consoleTail(of domain: DomainRecord?, lines: Int) async -> String {
     guard let domain, let hypervisor = try? named(domain.hypervisor) else { return "" }
     return await hypervisor.consoleTail(uuid: domain.uuid, lines: lines)

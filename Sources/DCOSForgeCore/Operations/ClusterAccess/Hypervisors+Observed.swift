@@ -166,8 +166,7 @@ struct HypervisorStorage {
   var directory: PoolDirectory?
   var foreignFiles: [String] = []
 
-  /// Adds file records and completes the backing chains, which only a running guest's XML lists
-  /// whole.
+  /// Adds file records and completes the backing chains, which only a running VM's XML has whole.
   fileprivate mutating func add(_ more: [String: VolumeRecord]) {
     files.merge(more) { $1 }
     let files = files

@@ -2,7 +2,7 @@ package import ForgeModel
 package import ForgePorts
 
 /// A shell that explains a host key mismatch: a changed key, the old VM of an unfinished wipe, or
-/// another state directory. The hypervisors are queried once, and only after a mismatch, because
+/// another state directory. It queries the hypervisors once, and only after a mismatch, because
 /// commands such as `exec` do not otherwise need them.
 package actor KeyCheckingShell: RemoteShell {
   package typealias Causes = [NodeName: ForgeError]

@@ -13,9 +13,8 @@ package struct LeasePolicy: Sendable {
 }
 
 extension Command {
-  /// How the command locks the cluster on its hypervisors. `repair` can safely skip unreachable
-  /// hypervisors, because anything that it creates is planned from `Observer.observe`, which
-  /// requires every hypervisor.
+  /// The command's policy. `repair` can safely skip unreachable hypervisors, because whatever it
+  /// creates is planned from `Observer.observe`, which requires every hypervisor.
   package var leasePolicy: LeasePolicy {
     switch self {
     case .up, .wipe, .snapshot, .adopt: LeasePolicy()

@@ -39,7 +39,6 @@ extension LossGate {
     }
   }
 
-  /// Starts or resumes an existing VM, and restores its network link if necessary.
   package func start(_ vm: DomainRecord) async throws(ForgeError) {
     if vm.state != .running || vm.isDisconnected {
       try await usage.checkNetwork { $0.refusal(starting: vm) }
@@ -55,7 +54,6 @@ extension LossGate {
     try await hypervisor.startDomain(uuid: vm.uuid)
   }
 
-  /// Resizes a stopped VM, and attaches any data disks that it lacks.
   package func resize(
     _ vm: DomainRecord, to domain: DomainDefinition, parts: Set<MachinePart>
   ) async throws(ForgeError) {

@@ -35,7 +35,6 @@ package final class LossGate: Sendable {
       grouping: losses.filter { $0.erasesDiskData && $0.erasedDisk == nil }, by: \.key.node)
   }
 
-  /// The declared losses that the run has caused so far.
   package var incurred: [Loss] {
     let incurredKeys = incurredKeys.withLock(\.self)
     return declared.filter { incurredKeys.contains($0.key) }
@@ -43,7 +42,6 @@ package final class LossGate: Sendable {
 
   package func declares(_ loss: Loss.Key) -> Bool { keys.contains(loss) }
 
-  /// Returns the node of a disk that the plan erases.
   package func owner(of disk: VolumeID) -> NodeName? { disks[disk]?.node }
 
   package func dataLosses(on node: NodeName) -> [Loss] { contents[node, default: []] }
@@ -154,8 +152,7 @@ package final class LossGate: Sendable {
       volume.name, in: volume.pool)
   }
 
-  /// Deletes the volumes whose creation was interrupted. No VM can have used them, so this is no
-  /// loss.
+  /// Deletes the volumes whose creation was interrupted. That is no loss, as no VM has used them.
   package func discardPartialVolumes(on name: String) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(name)
     let partialVolumes =

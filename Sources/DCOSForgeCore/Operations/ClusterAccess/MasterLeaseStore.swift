@@ -31,8 +31,7 @@ package final class MasterLeaseStore: LeaseStore {
     return masters.withLock(\.self).lazy.compactMap { answers.leases[$0.name] ?? nil }.first
   }
 
-  /// Writes the lease to the masters in address order, so that the first decides a race between
-  /// runs.
+  /// Writes the lease to the masters in address order, so that the first decides a race.
   package func createLease(_ lease: Lease) async throws(ForgeError) {
     for master in masters.withLock(\.self) {
       do throws(ForgeError) {

@@ -36,15 +36,13 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// Calls the operator API. Returns false if the agent of `MARK_AGENT_GONE` is not in the
-  /// registry.
+  /// Calls the operator API. Returns false if the registry lacks the agent of `MARK_AGENT_GONE`.
   @discardableResult
   package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) -> Bool {
     let result = try await run(.callMesos(call, at: master.address), on: master)
     return try call.check(result, on: master.name)
   }
 
-  /// Returns the frameworks that are registered with Mesos.
   package func services(via master: NodeSpec) async throws(ForgeError) -> ServicesReport {
     try ServicesReport(try await query(.services, on: master), on: master)
   }
@@ -89,7 +87,6 @@ package struct MesosClient: Sendable {
     return best
   }
 
-  /// Returns the quotas, weights and maintenance schedule of the Mesos leader.
   package func settings() async throws(ForgeError) -> MesosSettings {
     try await firstResponse(to: .settings, timeout: connections.queryTimeout) {
       (result, node) throws(ForgeError) in try MesosSettings(result, on: node)
@@ -136,7 +133,6 @@ package struct MesosClient: Sendable {
 
   // MARK: agents
 
-  /// Returns an agent's ID and tasks from its own `/state` endpoint.
   package func state(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport {
     try AgentStateReport(await query(.agentState, on: agent), on: agent)
   }

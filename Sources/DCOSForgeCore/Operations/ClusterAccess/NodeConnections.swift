@@ -31,7 +31,6 @@ package actor NodeConnections {
     }
   }
 
-  /// Runs a task on a node without retaining any of its output.
   package func stream(
     _ task: NodeTask, input: CommandInput? = nil, on node: NodeSpec, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
@@ -96,8 +95,7 @@ package actor NodeConnections {
     }
   }
 
-  /// Runs `body` for each node and then closes its connection. The results keep the order of
-  /// `nodes`.
+  /// Runs `body` for each node, then closes its connection. The results keep the nodes' order.
   package nonisolated func visit<Value: Sendable>(
     _ nodes: [NodeSpec], atOnce: Int = .max,
     _ body: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> Value

@@ -150,9 +150,8 @@ extension Observer {
     return survey
   }
 
-  /// Collects persistent volumes and tasks from the agents, which respond even without a Mesos
-  /// leader, and from a master, which also knows agents that are unreachable or not in the cluster
-  /// file.
+  /// Collects persistent volumes and tasks from the agents, which respond without a Mesos leader,
+  /// and from a master, which also knows agents that are unreachable or not in the cluster file.
   private func survey() async -> AgentSurvey {
     var survey = AgentSurvey()
     let mesos = MesosClient(spec, connections: connections)

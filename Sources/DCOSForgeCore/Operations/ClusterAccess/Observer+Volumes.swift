@@ -32,8 +32,7 @@ extension Observer {
     }
   }
 
-  /// Adds the tasks and persistent volumes of the agents whose disks the request erases or
-  /// replaces.
+  /// Adds the tasks and persistent volumes of the agents whose disks are erased or replaced.
   func addVolumes(to observed: inout ObservedCluster) async {
     let spec = blueprint.wanted.spec
     let request = blueprint.request

@@ -24,8 +24,7 @@ package struct Observer: Sendable {
   /// The timeout for connecting to a node that should not be running.
   private static let strayTimeout = Duration.seconds(3)
 
-  /// Reads the state of the hypervisors and the nodes. Throws only if a hypervisor cannot be
-  /// queried.
+  /// Reads the hypervisors and the nodes. Throws only if a hypervisor cannot be queried.
   func observeNodes(awaitingShutdowns: Bool) async throws(ForgeError) -> ObservedCluster {
     let request = blueprint.request
     var uninspected = request.extent.uninspected(of: blueprint.wanted.spec)
@@ -114,10 +113,8 @@ package struct Observer: Sendable {
   }
 
   /// Returns the nodes that respond although no hypervisor lists their VM, as after a migration.
-  ///
-  /// The check is skipped before the first quorum, when most VMs have yet to be created. On a
-  /// bridged network it always runs, because the whole cluster may be on a hypervisor that the
-  /// cluster file does not list.
+  /// The check is skipped before the first quorum, when most VMs have yet to be created, except on
+  /// a bridged network, where the whole cluster may be on a hypervisor that the cluster file lacks.
   func nodesRespondingWithoutVM(among missing: [NodeSpec], _ observed: ObservedCluster) async
     -> Set<NodeName>
   {
@@ -145,9 +142,8 @@ package struct Observer: Sendable {
     return Set(answers.filter { (try? $0.value.get()) != nil }.keys)
   }
 
-  /// Downloads the DC/OS configuration from the bootstrap node if a node has recorded another
-  /// digest. An earlier release's configuration may differ only in formatting, which a digest
-  /// cannot show.
+  /// Downloads the DC/OS configuration from the bootstrap node if a node recorded another digest.
+  /// An earlier release's may differ only in formatting, which a digest cannot show.
   private func generatedConfig(_ observed: ObservedCluster) async -> GenconfFiles? {
     guard let node = blueprint.wanted.spec.bootstrap, case .facts? = observed.nodes[node.name],
       blueprint.hasOtherInputs(observed)

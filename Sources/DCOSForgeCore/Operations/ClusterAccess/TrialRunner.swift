@@ -18,7 +18,6 @@ package struct TrialRunner: Sendable {
   /// The reason why no further agent can be tested.
   private var blockingReason: String?
   private var hasUncheckedVolumes = false
-  /// Whether Marathon has confirmed the deletion of every trial app.
   package private(set) var hasDeletedAllApps = true
 
   /// A timeout that allows for another framework holding a Mesos offer for two minutes.
@@ -193,8 +192,7 @@ private struct AgentTrial {
   private var task: TrialReport.Status?
   private var unchangedSince = Moment(sinceStart: .zero)
 
-  /// The time a task must run to pass, because an executor reports `TASK_RUNNING` as soon as it
-  /// forks.
+  /// The time a task must run to pass, as an executor reports `TASK_RUNNING` as soon as it forks.
   private static let minimumRunningTime = Duration.seconds(2)
   /// The time with an unchanged status after which a task that is not running counts as stuck.
   private static let stagingTimeout = Duration.seconds(55)

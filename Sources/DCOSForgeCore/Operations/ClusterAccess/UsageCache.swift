@@ -4,9 +4,8 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// A cache of which domains use each disk and network, because reading that is O(domains). A check
-/// that fails on cached data is repeated on a fresh reading, because the run's own steps may have
-/// removed the cause.
+/// A cache of which domains use each disk and network, which takes O(domains) to read. A check that
+/// fails on cached data is repeated afresh, as the run's steps may have removed the cause.
 struct UsageCache: Sendable {
   private typealias Entries<Usage: Sendable> = Locked<[String: (read: Moment, usage: Usage)]>
 

@@ -25,8 +25,7 @@ package struct StepRecord: Hashable, Sendable {
   }
 }
 
-/// The executor of a plan's steps. Steps run as child tasks, and only ``run(_:)`` changes the state
-/// of the run.
+/// The executor of a plan's steps. They run as child tasks; only ``run(_:)`` changes state.
 package struct Engine: Sendable {
   /// A function that runs one attempt of a step.
   package typealias Performer =

@@ -13,7 +13,6 @@ package struct ForgeContext: Sendable {
   /// The receiver of the run's events, in order. It is called from many tasks.
   package var sink: @Sendable (Event) -> Void
   package var stop: StopSignal
-  /// The seed for the jitter of retry delays.
   package var jitterSeed: UInt64
   /// The directory for backups, or nil to keep none.
   package var backups: String?
@@ -27,7 +26,6 @@ package struct ForgeContext: Sendable {
   /// The start, which all copies of the context share so that they agree after ``skipping(_:)``.
   private var origin: Locked<Moment>
 
-  /// Creates a context whose run starts at the clock's current time.
   package init(
     hypervisors: Hypervisors, shell: any RemoteShell, clock: any ForgeClock,
     buildSeed: @escaping SeedBuilder, sink: @escaping @Sendable (Event) -> Void,
@@ -44,7 +42,7 @@ package struct ForgeContext: Sendable {
     origin = Locked(clock.now)
   }
 
-  /// Runs `wait`, such as a question to the operator, whose time is no part of the run.
+  /// Runs `wait`, such as a prompt, without counting its time toward the run.
   package func skipping<Value>(_ wait: () async throws(ForgeError) -> Value)
     async throws(ForgeError) -> Value
   {
@@ -53,7 +51,7 @@ package struct ForgeContext: Sendable {
     return try await wait()
   }
 
-  /// A copy that only a second Ctrl-C stops, for putting back what a stopped run has taken down.
+  /// A copy that only a second Ctrl-C stops, for restoring what a stopped run has taken down.
   package var ignoringStop: ForgeContext {
     var context = self
     context.stop = StopSignal()

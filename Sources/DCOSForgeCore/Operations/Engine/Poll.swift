@@ -12,8 +12,7 @@ package enum PollResult<Value> {
 
 package enum PollInterval: Sendable {
   case fixed(Duration)
-  /// An interval no shorter than the last check, so that checks take at most half a slow node's
-  /// time.
+  /// An interval no shorter than the last check, so checks take at most half a slow node's time.
   case atLeast(Duration)
   /// An interval no shorter than the last check, which grows to a tenth of the time for which the
   /// status has been unchanged.

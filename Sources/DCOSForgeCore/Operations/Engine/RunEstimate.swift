@@ -21,7 +21,6 @@ package struct RunEstimate: Hashable, Sendable {
     case services
     case boot
 
-    /// Creates the wait of a run's `quorum` and `health` steps.
     init(of steps: [PlannedStep], masters: Set<NodeName>) {
       let waits = steps.first { $0.id.kind == .quorum }?.waits ?? []
       let kinds = Set(waits.filter { $0.node.map(masters.contains) ?? true }.map(\.kind))

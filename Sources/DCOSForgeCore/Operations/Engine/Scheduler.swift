@@ -11,7 +11,6 @@ struct Scheduler: Sendable {
   private let nodes: [NodeName?]
   private let waits: StepGraph
   private let limits: ParallelSpec
-  /// Whether each step has neither started nor finished.
   private var isWaiting: [Bool]
   private var pendingDependencies: [Int]
   /// The waiting steps whose dependencies have all finished.

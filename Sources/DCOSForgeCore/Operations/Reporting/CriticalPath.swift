@@ -44,7 +44,6 @@ package struct CriticalPath: Hashable, Sendable {
     waits[step].flatMap { $0 < Self.shortestWait ? nil : $0 }
   }
 
-  /// The path as one line, such as `plan → pool → wait for a slot (2m03s) → machine lxb001`.
   package var text: String {
     let parts = steps.flatMap { step in
       (shownWait(before: step).map { ["wait for a slot (\($0.brief))"] } ?? []) + [step.description]

@@ -12,7 +12,6 @@ package final class PendingCommit: Sendable {
   private let advanceGenerations: Advance
   private let held = Locked<Set<NodeName>>([])
 
-  /// Creates a pending commit, which passes `advanceGenerations` the generations to go past.
   package init(_ commit: Commit? = nil, advanceGenerations: @escaping Advance = { _ in }) {
     self.commit = commit
     self.advanceGenerations = advanceGenerations
@@ -23,9 +22,9 @@ package final class PendingCommit: Sendable {
 
   var wipe: WipeCommit? { if case .wipe(let wipe)? = commit { wipe } else { nil } }
 
-  /// Makes the wipe binding for the node, if the node is part of it. All of its masters are taken
-  /// at once. A part of them could be a minority that later runs mistake for the cluster's last
-  /// copy, or an empty majority that outvotes the rest.
+  /// Takes hold of the node, if it is part of the wipe. The wipe takes all of its
+  /// masters at once. Wiping only some could leave a minority that later runs mistake for the
+  /// cluster's last copy, or an empty majority that outvotes the rest.
   func takeHold(of node: NodeName, _ context: StepContext) async throws(ForgeError) {
     guard let commit, let wipe, wipe.generations[node] != nil, !nodes.contains(node),
       let own = context.spec.node(node)

@@ -14,8 +14,7 @@ struct StepOutput<Value: Sendable>: Sendable {
   let name: StepValue
   private let stored: Locked<Value?>
 
-  /// Creates an output. `observed` is the value from planning, used if the producing step is
-  /// skipped.
+  /// Creates an output. `observed`, from planning, is the value if the producing step is skipped.
   init(_ name: StepValue, observed: Value? = nil) {
     self.name = name
     stored = Locked(observed)

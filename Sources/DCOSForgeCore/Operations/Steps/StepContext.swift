@@ -68,7 +68,6 @@ struct StepContext: Sendable {
     }
   }
 
-  /// Runs a task on a node, and reports its standard error as progress.
   func runWithProgress(
     _ task: NodeTask, on node: NodeSpec, timeout: Duration
   ) async throws(ForgeError) -> CommandResult {

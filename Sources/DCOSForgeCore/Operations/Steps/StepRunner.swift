@@ -54,7 +54,6 @@ package struct StepRunner: Sendable {
   /// The cluster's health, once a `health` step has found all nodes healthy.
   package var health: ClusterHealth? { verdict.withLock(\.self) }
 
-  /// Runs one attempt of a step.
   package func run(
     _ planned: PlannedStep, until deadline: Moment
   ) async throws(ForgeError) -> StepOutcome {

@@ -149,7 +149,6 @@ extension ClusterFile {
     }
   }
 
-  /// Returns the file with every local path resolved against `directory`.
   func resolvingPaths(from directory: String, locate: (String) -> String) -> ClusterFile {
     func absolute(_ location: String) -> String {
       guard !location.contains("://") else { return location }
@@ -191,7 +190,6 @@ extension ClusterFile {
     return file
   }
 
-  /// The file with every derived value set explicitly.
   var filledIn: ClusterFile {
     var file = self
     file.network.gateway = network.effectiveGateway

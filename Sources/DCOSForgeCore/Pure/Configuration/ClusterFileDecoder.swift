@@ -44,8 +44,7 @@ struct ClusterFileDecoder {
     ancestorsOfInvalidPaths.formUnion(Self.ancestors(of: path))
   }
 
-  /// Returns whether no error was found at, above or below the key path. Rules should check only
-  /// such values.
+  /// Returns whether the key path has no error at, above or below it, so that rules may check it.
   func isValid(_ path: String) -> Bool {
     !invalidPaths.contains(path) && !ancestorsOfInvalidPaths.contains(path)
       && invalidPaths.isDisjoint(with: Self.ancestors(of: path))
@@ -197,8 +196,7 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Decodes a sequence of scalars or, with `orOne`, a single one. Nil means it is invalid as a
-  /// whole.
+  /// Decodes a sequence of scalars or, with `orOne`, a single one. Nil means it is all invalid.
   mutating func list<Value>(
     _ node: YAMLNode, of type: ScalarType<Value>, orOne: Bool, at path: String
   ) -> [Value]? {
@@ -229,7 +227,6 @@ struct ClusterFileDecoder {
 
   // MARK: scalars
 
-  /// Decodes a scalar, or reports a finding and returns nil.
   mutating func scalar<Value>(
     _ node: YAMLNode, as type: ScalarType<Value>, at path: String
   ) -> Value? {
@@ -319,7 +316,6 @@ extension YAMLNode {
     return ["", "~", "null", "Null", "NULL"].contains(text)
   }
 
-  /// The kind of node, for error messages.
   var kindName: String {
     switch content {
     case .scalar where isNull: "empty"

@@ -47,7 +47,6 @@ extension ClusterFile {
     .sections("nodes", \.nodes, of: Nodes(), nodeKeys, "The cluster's nodes"),
   ]
 
-  /// Every key with its default value.
   static let description = keys.map { $0.describe(ClusterFile()) }
 
   /// Returns the sections under `path`, such as `nodes[]`, that accept a key called `name`.

@@ -19,7 +19,6 @@ package struct ClusterFileReader: Sendable {
   package static let emptyFile = Array("version: \(ClusterFile.supportedVersion)\n".utf8)
   package static let defaultName = ClusterFile.defaultName
 
-  /// The variables for `${env:NAME}` references.
   private let environment: [String: String]
 
   package init(environment: [String: String]) { self.environment = environment }
@@ -71,7 +70,6 @@ package struct ClusterFileReader: Sendable {
     return reading
   }
 
-  /// Returns the reading, with its findings sorted and annotated with their source lines.
   private func finish(
     _ result: (cluster: ClusterSpec, settings: JSONValue)?, _ findings: [Finding],
     _ bytes: [UInt8], _ file: String
@@ -101,7 +99,6 @@ package struct ClusterFileReader: Sendable {
 }
 
 extension YAMLNode {
-  /// Whether the node can be the root of a cluster file.
   fileprivate var isUsable: Bool {
     if case .mapping = content { tag == nil } else { false }
   }

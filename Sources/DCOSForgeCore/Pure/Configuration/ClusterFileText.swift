@@ -3,7 +3,6 @@ import FoundationEssentials
 
 /// A cluster file as YAML text, for `init` and `config show`.
 package enum ClusterFileText {
-  /// The width of the template's lines, in characters.
   static let width = 100
 
   /// Returns a template that shows every key with a comment. A line that starts with `#` directly

@@ -5,7 +5,6 @@ extension ClusterFile {
 }
 
 extension ClusterFile.Existing {
-  /// Returns the existing machine at `address`, or nil if dcosforge creates a VM for the node.
   func machine(at address: IPv4Address, in file: ClusterFile) -> ExistingMachine? {
     guard !file.isImported else {
       return ExistingMachine(
@@ -66,7 +65,6 @@ extension ClusterRules {
     }
   }
 
-  /// The keys of a node that apply only to a VM.
   private static let machineKeys = ["hypervisor", "mac", "memory", "vcpus", "disk", "data_disks"]
 
   private mutating func refuse(_ keys: [String], at path: String, _ condition: String) {

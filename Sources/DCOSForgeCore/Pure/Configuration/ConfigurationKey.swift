@@ -6,9 +6,7 @@ import ForgeSupport
 struct Key<Root>: Sendable {
   let name: String
   let isRequired: Bool
-  /// A function that decodes the node at a key path into the root.
   let decode: @Sendable (YAMLNode, String, inout ClusterFileDecoder, inout Root) -> Void
-  /// A function that describes the key with its value in the given root.
   let describe: @Sendable (Root) -> KeyDescription
 }
 
@@ -106,7 +104,6 @@ extension Key {
     }
   }
 
-  /// Creates a key for a list of mappings, each of which is decoded into a copy of `blank`.
   static func sections<Part: Sendable>(
     _ name: String, _ target: Target<[Part]>, of blank: Part, _ keys: [Key<Part>],
     _ summary: String, minor isMinor: Bool = false,
@@ -138,7 +135,6 @@ extension ScalarType {
 }
 
 extension JSONValue {
-  /// Returns an object with the values of the keys that are set.
   static func values(of keys: [KeyDescription]) -> JSONValue {
     .object(
       keys.compactMap { key in
@@ -150,7 +146,6 @@ extension JSONValue {
       })
   }
 
-  /// Returns the JSON Schema of a mapping with the given keys.
   static func section(_ keys: [KeyDescription]) -> JSONValue {
     let properties = keys.map { key in
       let isDefault = !key.isRequired && key.children.isEmpty

@@ -25,7 +25,6 @@ package struct NodeLookup: Sendable {
     }
   }
 
-  /// Returns the nodes that the arguments name, and the words that match no node.
   package func find(_ texts: [String]) throws(ForgeError) -> (
     names: Set<NodeName>, unknown: [String]
   ) {
@@ -63,8 +62,7 @@ package struct NodeLookup: Sendable {
     return (found, unknown)
   }
 
-  /// Returns the named nodes in file order. The error for an unknown one gives `observed` as the
-  /// reason.
+  /// Returns the named nodes in file order. The error for an unknown name includes `observed`.
   package func nodes(_ texts: [String], observed: String = "") throws(ForgeError) -> [NodeSpec] {
     let (found, unknown) = try find(texts)
     guard let word = unknown.first else { return spec.nodes.filter { found.contains($0.name) } }
@@ -81,7 +79,6 @@ package struct NodeLookup: Sendable {
       ])
   }
 
-  /// Splits a list into lowercase items, and expands any node sets among them.
   private static func words(in text: String) throws(ForgeError) -> [String] {
     let lower = text.lowercased()
     // Remove the brackets around a JSON or YAML list, such as the value of master_list.

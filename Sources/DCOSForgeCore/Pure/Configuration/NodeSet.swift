@@ -41,7 +41,6 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// A number or a range whose values are zero-padded to `width` digits.
   private struct Numbers: Hashable {
     var range: ClosedRange<Int>
     var width: Int
@@ -54,7 +53,6 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// The set as it was written.
   package let description: String
   package let count: Int
   private let items: [[Piece]]
@@ -104,7 +102,6 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     self.count = total
   }
 
-  /// Splits the text at commas that are outside brackets.
   private static func split(_ text: String) throws(Fault) -> [Substring] {
     var items: [Substring] = []
     var start = text.startIndex
@@ -137,7 +134,6 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     return pieces + [.text(rest)]
   }
 
-  /// Parses the contents of a bracket, such as `1-3,7`.
   private static func numbers(in text: Substring) throws(Fault) -> [Numbers] {
     var all: [Numbers] = []
     for range in text.split(separator: ",", omittingEmptySubsequences: false) {

@@ -26,7 +26,6 @@ struct ScalarError: Error {
 }
 
 extension ScalarType {
-  /// Creates a type that is a string in the JSON Schema. `read` returns nil for invalid text.
   init(
     _ name: String, pattern: String, write: @escaping @Sendable (Value) -> String,
     read: @escaping @Sendable (String) -> Value?
@@ -40,7 +39,6 @@ extension ScalarType {
     }
   }
 
-  /// Returns the type with parse errors that carry a reason derived from the invalid text.
   func explained(by reason: @escaping @Sendable (String) -> String) -> ScalarType {
     ScalarType(
       name: name, schema: schema,

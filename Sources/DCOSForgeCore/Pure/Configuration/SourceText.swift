@@ -5,8 +5,7 @@ import ForgeSupport
 /// The lines of an input file, for messages that quote a line and point to a column.
 package struct SourceText: Hashable, Sendable {
   static let maximumQuotedLineBytes = 500
-  /// The most lines that a value is assumed to span, in searches for secrets and invisible
-  /// characters.
+  /// The most lines of one value that are searched for secrets and invisible characters.
   private static let lookahead = 200
 
   /// The text split at YAML's line breaks, with U+FFFD for invalid UTF-8.
@@ -18,7 +17,6 @@ package struct SourceText: Hashable, Sendable {
     self.lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
   }
 
-  /// Returns the line at a position, unless it is too long or contains a NUL byte.
   package func line(at position: SourcePosition) -> String? {
     guard lines.indices.contains(position.line - 1) else { return nil }
     let line = lines[position.line - 1]
@@ -40,7 +38,6 @@ package struct SourceText: Hashable, Sendable {
     }
   }
 
-  /// Returns the secrets that a finding at one of these positions could quote.
   package func secrets(for positions: [SourcePosition]) -> SourceSecrets {
     let count = positions.map(\.line).max().map { $0 + Self.lookahead } ?? 0
     return SourceSecrets(lines.prefix(count).map(String.init))
@@ -71,7 +68,6 @@ package struct SourceText: Hashable, Sendable {
 
 /// The secrets that ``Redaction`` finds in a file, for removal from messages that quote it.
 package struct SourceSecrets {
-  /// The file's lines, redacted.
   let lines: [String]
   private var secrets: [(text: Substring, line: Int)] = []
 

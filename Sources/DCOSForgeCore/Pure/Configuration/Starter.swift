@@ -6,8 +6,7 @@ import ForgeSupport
 package struct Starter: Sendable {
   private var file = ClusterFile()
 
-  /// Creates the file from the options of `init`. `image` is a ``CloudImage`` name, a path or a
-  /// URL.
+  /// Creates the file from `init`'s options. `image` is a ``CloudImage`` name, a path or a URL.
   package init(
     masters: Int = 3, agents: Int = 3, memory: String? = nil, version: DCOSVersion? = nil,
     cidr: String? = nil, image: String? = nil
@@ -111,8 +110,7 @@ package struct Starter: Sendable {
     file.image.source.location = try Self.read(image, .pathOrURL, "--image")
   }
 
-  /// Names the nodes and gives them the default host numbers if those fit, or else consecutive
-  /// ones.
+  /// Names the nodes, with the default host numbers if those fit, or else consecutive ones.
   private mutating func place(masters: Int, agents: Int) throws(ForgeError) {
     let cidr = file.network.cidr
     let size = 1 << (32 - cidr.prefixLength)

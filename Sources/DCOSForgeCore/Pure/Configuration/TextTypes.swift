@@ -48,7 +48,6 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// The name of a libvirt network or of a host bridge.
   static var networkName: ScalarType {
     word(
       "a name of letters, digits, dots, hyphens and underscores",
@@ -112,7 +111,6 @@ extension ScalarType where Value == String {
       first: "A-Za-z0-9", rest: "A-Za-z0-9._+-", length: 1...100)
   }
 
-  /// The version of an RPM package, with an optional epoch and release.
   static var packageVersion: ScalarType {
     word("a version such as 18.09.9", first: "0-9", rest: "A-Za-z0-9._+~:-", length: 1...100)
   }
@@ -138,8 +136,7 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// A data disk's mount point, excluding directories that the guest needs before it mounts the
-  /// disk.
+  /// A data disk's mount point, outside the directories that the guest needs before the mount.
   static var mountPoint: ScalarType {
     let trees = [
       "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys",
@@ -234,8 +231,7 @@ extension ScalarType where Value == String {
     url[(url.firstRange(of: "://")?.upperBound ?? url.startIndex)...].prefix { !"/?#".contains($0) }
   }
 
-  /// Returns whether the credentials contain an unencoded `@` or `#`, at which curl would split the
-  /// URL.
+  /// Returns whether the credentials have an unencoded `@` or `#`, where curl would split the URL.
   private static func hasUnencodedCredentials(_ url: String) -> Bool {
     let authority = authority(of: url)
     let rest = url[authority.endIndex...]
@@ -309,7 +305,6 @@ extension ScalarType where Value == String {
     }.explained(by: urlHint)
   }
 
-  /// The line in the `.pub` file of an Ed25519 host key.
   static var hostKey: ScalarType {
     text("a public host key such as ssh-ed25519 AAAA…", pattern: "^ssh-ed25519 [A-Za-z0-9+/]+=*") {
       HostKey.publicKey(inLine: $0) != nil

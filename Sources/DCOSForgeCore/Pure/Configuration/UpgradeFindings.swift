@@ -49,9 +49,10 @@ package struct UpgradeFindings: Sendable {
   private static let downgradeHint =
     "downgrades are not supported: restore a snapshot, or rebuild the cluster; "
     + "see the upgrading guide (`man dcosforge`)"
-  private static let noPathHint =
+  private static var noPathHint: String {
     "no documented upgrade path reaches this version; \(dcosforge: "up --accept-risk") "
-    + "upgrades anyway"
+      + "upgrades anyway"
+  }
 
   private func warnings(_ path: [DCOSVersion], at place: SourcePosition?) -> [Finding] {
     zip(path, path.dropFirst()).flatMap { from, to in

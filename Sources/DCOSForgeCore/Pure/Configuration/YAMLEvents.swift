@@ -1,6 +1,5 @@
 import CYAML
 
-/// An event from libyaml's parser.
 package struct YAMLEvent {
   package enum Kind {
     case streamStart, streamEnd, documentStart, documentEnd, alias, scalar
@@ -16,9 +15,7 @@ package struct YAMLEvent {
   /// The anchor that a node defines, or that an alias refers to.
   package var anchor: String?
   var tag: String?
-  /// The text, for a scalar event only.
   package var text: String
-  /// The style, for a scalar event only.
   package var style: YAMLNode.Style
 }
 

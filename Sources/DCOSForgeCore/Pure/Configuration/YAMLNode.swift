@@ -9,9 +9,7 @@ package struct YAMLNode: Hashable, Sendable {
     case plain
     case singleQuoted
     case doubleQuoted
-    /// A block that starts with `|`.
     case literal
-    /// A block that starts with `>`.
     case folded
   }
 

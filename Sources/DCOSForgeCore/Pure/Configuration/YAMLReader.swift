@@ -21,7 +21,6 @@ package struct YAMLReader: Sendable {
     package init() {}
   }
 
-  /// The name and version of the underlying library.
   package static var library: String {
     "libyaml " + (unsafe String(cString: cyaml_version()))
   }
@@ -37,7 +36,6 @@ package struct YAMLReader: Sendable {
 
   package init(limits: Limits = Limits()) { self.limits = limits }
 
-  /// Parses every document. `file` is the name to use in source positions.
   package func read(_ bytes: [UInt8], file: String) -> Reading {
     let hasByteOrderMark = bytes.starts(with: SavedText.byteOrderMark)
     var reading = Reading(documents: [], fault: nil)

@@ -23,7 +23,6 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
   case agentRouter = 61001
   case dcosNet = 62501
 
-  /// Returns the ports to probe from a node of one role to a node of another.
   package static func list(
     from source: NodeRole, to target: NodeRole, _ version: DCOSVersion
   ) -> [ClusterPort] {

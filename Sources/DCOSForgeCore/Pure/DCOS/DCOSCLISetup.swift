@@ -6,7 +6,6 @@ package struct DCOSCLISetup: Hashable, Sendable {
   private let requiresLogin: Bool
   private let options: [String]
 
-  /// Creates the command for the dashboard's URL, with `options` as extra arguments.
   package init(dashboard: String, requiresLogin: Bool, options: [String]) {
     self.dashboard = dashboard
     self.requiresLogin = requiresLogin
@@ -23,7 +22,6 @@ package struct DCOSCLISetup: Hashable, Sendable {
     return ["dcos", "cluster", "setup", url] + (requiresLogin ? ["--insecure"] : []) + options
   }
 
-  /// The warnings to show before the command runs.
   package var notes: [String] {
     requiresLogin
       ? [
@@ -33,7 +31,6 @@ package struct DCOSCLISetup: Hashable, Sendable {
       ] : []
   }
 
-  /// Returns the error for a `dcos` program that is not in PATH.
   package static func missing(_ version: DCOSVersion) -> ForgeError {
     ForgeError(
       .configuration, "the dcos CLI was not found in PATH",

@@ -7,9 +7,9 @@ package struct DCOSUnit: Hashable, Sendable {
   /// When a unit is expected to run.
   package enum Duty: Hashable, Sendable {
     case always
-    /// Whenever a client connects to the socket of the same name, which is its only entrance.
+    /// A unit that is reached only through the socket of the same name, which starts it.
     case onConnection
-    /// Once, or when its timer fires.
+    /// A unit that runs once, or when its timer fires.
     case onSchedule
   }
 
@@ -39,7 +39,6 @@ package struct DCOSUnit: Hashable, Sendable {
     self.duty = duty
   }
 
-  /// Returns the units under `dcos.target` for a role, sorted by name.
   package static func list(for role: NodeRole, _ version: DCOSVersion) -> [DCOSUnit] {
     Table(role: role, version: version).units.sorted { $0.name < $1.name }
   }
@@ -69,19 +68,19 @@ private struct Table {
 
   // MARK: commands that run before a start
 
-  /// `check-time`.
+  /// The needs of `check-time`.
   private let clock = [Need.host(.clock)]
-  /// `ping ready.spartan`, a name that only dcos-net resolves.
+  /// The needs of `ping ready.spartan`, a name that only dcos-net resolves.
   private let names = [Need.unit("dcos-net.service")]
   private let quorum = [Need.masters(.exhibitor)]
   private let leader = [Need.masters(.mesosMaster)]
-  /// `ping leader.mesos`.
+  /// The needs of `ping leader.mesos`.
   private var leaderName: [Need] { names + leader + [.masters(.mesosDNS)] }
-  /// `bootstrap`, which on a master waits for ZooKeeper, and on an agent for nothing.
+  /// The needs of `bootstrap`, which waits for ZooKeeper on a master, and for nothing on an agent.
   private var bootstrap: [Need] {
     role == .master ? [.unit("dcos-exhibitor.service")] + quorum : []
   }
-  /// `bootstrap` of a unit that reads the cluster's ID from ZooKeeper, which an agent finds by
+  /// The needs of a `bootstrap` that reads the cluster's ID from ZooKeeper, which an agent finds by
   /// name.
   private var clusterID: [Need] { role == .master ? bootstrap : names + quorum }
 

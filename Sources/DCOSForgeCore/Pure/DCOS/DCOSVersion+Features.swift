@@ -2,7 +2,6 @@ package import ForgeModel
 
 /// The differences between DC/OS versions, from the tags 1.11.0 to 2.2.1 of `dcos/dcos`.
 extension DCOSVersion {
-  /// The supported range, for messages.
   package static let supported = "1.11 to 2.2"
 
   package var isSupported: Bool { self >= DCOSVersion(1, 11, 0) && self < DCOSVersion(2, 3, 0) }
@@ -13,7 +12,6 @@ extension DCOSVersion {
     DCOSVersion(2, 1, 3), DCOSVersion(2, 2, 1),
   ]
 
-  /// The newest patch release of this minor version, or nil if that is not supported.
   package var newestPatchRelease: DCOSVersion? { Self.newest.first(where: hasSameMinorVersion) }
 
   func hasSameMinorVersion(_ other: DCOSVersion) -> Bool {

@@ -29,7 +29,6 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   /// Admin Router on a master.
   case adminRouter = "admin-router"
   case mesosAgent = "mesos-agent"
-  /// Admin Router on an agent.
   case agentRouter = "agent-router"
   case otherUnits = "other-units"
   /// DC/OS's own node checks.
@@ -66,11 +65,9 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
     }
   }
 
-  /// Whether the component is part of DC/OS rather than of the VM or its operating system.
   package var isDCOSService: Bool { self >= .exhibitor && self <= .nodeChecks }
 
-  /// Returns the systemd units. `otherUnits` and `nodeChecks` list none, but cover the remaining
-  /// ones.
+  /// Returns the systemd units. `otherUnits` and `nodeChecks` list none, but cover all the rest.
   package func units(for role: NodeRole) -> [String] {
     switch self {
     case .machine, .address, .ssh, .disk, .connectivity, .frameworks, .taskLaunch, .installer: []

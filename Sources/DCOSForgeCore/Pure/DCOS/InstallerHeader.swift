@@ -21,7 +21,7 @@ package struct InstallerHeader {
   /// The DC/OS version, or nil if the installer is not a known open-source release.
   package var version: DCOSVersion? { DCOSVersion(Self.releases[commit ?? ""] ?? "") }
 
-  /// The versions by the commit of their tag in `dcos/dcos`. 1.13.10, 2.1.1 and 2.1.3 have only a
+  /// The versions by their tag's commit in `dcos/dcos`. 1.13.10, 2.1.1 and 2.1.3 have only a
   /// branch.
   private static let releases: [String: String] = [
     "14509fe1e7": "1.7.0", "586c049686": "1.8.0", "c1915a9f9f": "1.8.1",

@@ -12,11 +12,8 @@ package struct LogSource: Hashable, Sendable {
 
   private let kind: Kind
 
-  /// The logs to read on one node.
   package struct Units: Hashable, Sendable {
-    /// The systemd units, sorted.
     package var units: [String]
-    /// A Docker container whose log is also read.
     package var container: String?
 
     package var all: [String] { units + (container.map { [$0] } ?? []) }
@@ -37,7 +34,6 @@ package struct LogSource: Hashable, Sendable {
     "dcos-download.service", "dcos-link-env.service", "dcos-setup.service",
     "dcosforge-install.service",
   ]
-  /// The unit that generates the installation files on the bootstrap node.
   package static let generateUnit = "dcosforge-generate.service"
   static let servingContainer = "dcosforge-serve"
 
@@ -73,7 +69,6 @@ package struct LogSource: Hashable, Sendable {
     return [name, "dcos-\(name)"].first { known.contains($0) }.map { $0 + ".service" }
   }
 
-  /// Returns DC/OS's services for all roles, without the `.service` suffix.
   private static func unitNames(_ version: DCOSVersion) -> [String] {
     let units = NodeRole.allCases.flatMap { services(for: $0, version) }
     return Set(units).sorted().map { String($0.dropLast(".service".count)) }

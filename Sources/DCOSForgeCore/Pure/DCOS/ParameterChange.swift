@@ -1,7 +1,6 @@
 /// The effect of changing a DC/OS parameter on a running cluster. Any change restarts all DC/OS
 /// services on every node, because the whole configuration is shipped in one package.
 package enum ParameterChange: Hashable, Sendable {
-  /// A change that DC/OS documents.
   case documented
   /// An undocumented change that requires `--accept-risk`, with its risk in one clause.
   case risky(String)
@@ -10,8 +9,7 @@ package enum ParameterChange: Hashable, Sendable {
   /// An impossible change, with what it would break.
   case forbidden(String)
 
-  /// Classifies a parameter or a file such as `genconf/ip-detect`. For versions, see
-  /// ``UpgradePaths``.
+  /// Classifies a parameter or a file like `genconf/ip-detect`. ``UpgradePaths`` covers versions.
   package static func of(_ parameter: String) -> ParameterChange {
     rows.first { $0.covers(parameter) }?.change ?? unknown
   }

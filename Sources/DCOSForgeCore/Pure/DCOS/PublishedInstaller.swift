@@ -10,7 +10,6 @@ package enum PublishedInstaller {
 
   package static func url(of version: DCOSVersion) -> String { "\(prefix)\(version)\(suffix)" }
 
-  /// Returns the DC/OS version in one of the vendor's installer URLs.
   package static func release(at url: String) -> DCOSVersion? {
     guard url.hasPrefix(prefix), url.hasSuffix(suffix) else { return nil }
     return DCOSVersion(String(url.dropFirst(prefix.count).dropLast(suffix.count)))

@@ -1,10 +1,9 @@
 package import ForgeModel
 
-/// A port that must be free on a node because a DC/OS component listens on it.
-///
-/// The ports come from `gen/build_deploy/bash.py` of each release, and from DC/OS's ports page. The
-/// installer's preflight detects only ports whose four hexadecimal digits contain no letter (53,
-/// 80, 2181, 9000, 9990), so dcosforge checks every port itself.
+/// A port that must be free on a node because a DC/OS component listens on it. The ports come from
+/// `gen/build_deploy/bash.py` of each release, and from DC/OS's ports page. The installer's
+/// preflight detects only ports whose four hexadecimal digits contain no letter (53, 80, 2181,
+/// 9000, 9990), so dcosforge checks every port itself.
 package struct RequiredPort: Hashable, Sendable {
   /// A protocol, named as `ss` prints it.
   package enum Transport: String, CaseIterable, Sendable {
@@ -15,7 +14,6 @@ package struct RequiredPort: Hashable, Sendable {
   package var number: Int
   /// The installer's name for the component that needs the port.
   package var component: String
-  /// The protocols on which a listener conflicts with DC/OS.
   package var transports: [Transport]
   /// Whether the installer's preflight lists the port.
   package var isListed: Bool

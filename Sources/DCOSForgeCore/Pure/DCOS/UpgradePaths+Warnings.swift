@@ -45,8 +45,7 @@ extension UpgradePaths {
         DCOSVersion(2, 1, 0)...DCOSVersion(2, 1, 0),
       ],
       text: "agents may fail to start tasks because Telegraf's directories get the wrong owner: "
-        + "press Ctrl-C while the first agent is upgrading, start a task on it, then run "
-        + "\(dcosforge: "up") again"),
+        + "press Ctrl-C while the first agent is upgrading, start a task on it, then run up again"),
     KnownProblem(
       targets: [
         DCOSVersion(1, 13, 9)...DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 4)...DCOSVersion(2, 0, 4),

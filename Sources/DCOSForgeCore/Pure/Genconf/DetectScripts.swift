@@ -37,7 +37,6 @@ package struct DetectScripts {
     }
   }
 
-  /// The script paths inside `genconf/`, relative to that directory.
   package var fileNames: [String] {
     paths.map { GenconfContents.normalized($0.path) }.filter { $0.hasPrefix("genconf/") }
       .map { String($0.dropFirst("genconf/".count)) }

@@ -33,7 +33,6 @@ package struct EvaluatedGenconf: Sendable {
     filled = nil
   }
 
-  /// Returns the findings with their source lines, marking those of DC/OS's own validation.
   package func findings(of config: [UInt8], _ version: DCOSVersion) -> [Finding] {
     SourceText(config).quote(
       in: evaluation.findings.map { finding in
@@ -47,8 +46,7 @@ package struct EvaluatedGenconf: Sendable {
 }
 
 extension GenconfEvaluation {
-  /// Returns the evaluation without secrets, and with a hint if an invisible character broke the
-  /// YAML.
+  /// Returns the evaluation without secrets, with a hint if an invisible character broke the YAML.
   fileprivate func redacted(of config: [UInt8]) -> GenconfEvaluation {
     let source = SourceText(config)
     let secrets = source.secrets(for: findings.compactMap(\.position))

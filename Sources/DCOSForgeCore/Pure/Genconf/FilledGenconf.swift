@@ -17,7 +17,6 @@ package struct FilledGenconf: Sendable {
   /// The file that the installer receives, which is the input if nothing had to be added.
   package let config: [UInt8]
 
-  /// Completes a configuration. `file` is the name to show in each entry's origin.
   package init(config: [UInt8], file: String, cluster: ClusterSpec) {
     let version = cluster.dcos.version
     guard let document = try? PythonYAML.load(config, file: file, version: version),
@@ -59,7 +58,6 @@ package struct FilledGenconf: Sendable {
     return Array(("\n" + (Self.text(implied) { _ in nil } ?? "")).utf8)
   }
 
-  /// Returns the entries as YAML, or nil if a value cannot be represented.
   static func text(_ entries: [Entry], _ comment: (Entry) -> String?) -> String? {
     var text = ""
     for entry in entries {

@@ -5,7 +5,6 @@ import ForgeSupport
 package struct GenconfContents: Sendable {
   /// The files by path from the installer's working directory, such as `genconf/ip-detect`.
   package var contents: [String: [UInt8]]
-  /// Whether `genconf/check_bins` contains a subdirectory.
   package var checkDirectoryHasSubdirectory: Bool
   /// Whether the SSH installer's private key exists, unencrypted and inaccessible to other users.
   package var hasUsableKey: Bool
@@ -19,14 +18,13 @@ package struct GenconfContents: Sendable {
     self.hasUsableKey = hasUsableKey
   }
 
-  /// The result of the installer's opening a path.
+  /// What the installer finds when it opens a path.
   enum Finding: Hashable {
     case missing
     case directory
     case text
     case undecodable
-    /// A path with a non-ASCII or NUL character, on which Python's file functions raise an
-    /// exception.
+    /// A path with a non-ASCII or NUL character, on which Python's file functions raise an error.
     case impossible
   }
 

@@ -21,9 +21,7 @@ package struct GenconfEvaluation: Sendable {
   package var findings: [GenconfFinding]
 }
 
-/// A certain or likely problem in a DC/OS configuration.
 package struct GenconfFinding: Hashable, Codable, Sendable {
-  /// The program that reports the problem.
   package enum Source: String, Codable, Sendable {
     case dcos
     case dcosforge
@@ -31,8 +29,7 @@ package struct GenconfFinding: Hashable, Codable, Sendable {
 
   /// The stable name of the rule, such as `unknown-parameter`.
   package var id: String
-  /// The severity, which is `error` if DC/OS rejects the configuration or nodes are certain to
-  /// break.
+  /// The severity, which is `error` if DC/OS rejects the configuration or nodes will surely break.
   package var severity: Finding.Severity
   /// The parameter, or an empty string for the file as a whole.
   package var parameter: String

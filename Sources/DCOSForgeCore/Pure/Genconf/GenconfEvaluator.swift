@@ -11,7 +11,7 @@ package struct GenconfEvaluator: Sendable {
   private let parameters: [GenconfParameter]
   private let known: Set<String>
 
-  /// Creates an evaluator that also reports the parameters that `installed` reads and `version`
+  /// Creates an evaluator that also reports parameters that `installed` reads and `version`
   /// ignores.
   package init(version: DCOSVersion, installed: DCOSVersion? = nil) {
     self.version = version

@@ -5,16 +5,13 @@ import ForgeModel
 /// silently skips those that depend on a rejected value.
 struct GenconfResolver {
   struct Outcome {
-    /// The error for each rejected parameter.
     var reports: [String: Report] = [:]
-    /// The required parameters without a value.
     var missing: Set<String> = []
     /// The first error that would crash the installer.
     var crash: (parameter: String, message: String, fix: String)?
     var values: [String: String] = [:]
   }
 
-  /// A validation error that DC/OS reports for a parameter.
   struct Report: Hashable {
     var id: String
     var message: String
@@ -65,7 +62,6 @@ struct GenconfResolver {
     return outcome
   }
 
-  /// Resolves the parameter only if a template uses it with the current settings.
   private mutating func visit(_ parameter: GenconfParameter) throws(GenconfError) {
     switch parameter.use.chosen(for: version) {
     case .always: try resolveIfNeeded(parameter.name)

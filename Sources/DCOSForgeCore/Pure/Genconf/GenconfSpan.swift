@@ -21,7 +21,6 @@ package struct GenconfSpan: Hashable, Sendable, CustomStringConvertible {
       && !Self.isReached(ends, by: version, whenEmpty: false)
   }
 
-  /// The span in words, such as `1.11.9, 1.12.2 and later`.
   package var description: String {
     let first = firsts.map(\.description).joined(separator: ", ")
     let end = ends.map(\.description).joined(separator: ", ")

@@ -10,14 +10,12 @@ package struct PracticeCopy: Sendable {
     var span: ClosedRange<UInt32>
   }
 
-  /// The original's parameters that the copy omits, sorted.
   package let omitted: [String]
   private let kept: [FilledGenconf.Entry]
   private let given: [String: String]
   private let reservedRanges: [ReservedRange]
   private let file: String
 
-  /// Parses the original's config.yaml.
   package init(of source: ClusterSpec, config: [UInt8], file: String) throws(ForgeError) {
     let version = source.dcos.version
     guard let document = try? PythonYAML.load(config, file: file, version: version),
@@ -173,7 +171,6 @@ package struct PracticeCopy: Sendable {
       next: [.external(.changeArguments, "choose one with --cidr")])
   }
 
-  /// Throws if the network overlaps addresses that the original or its configuration uses.
   package func check(_ network: IPv4Network) throws(ForgeError) {
     guard let found = reservedRange(in: network) else { return }
     throw ForgeError(

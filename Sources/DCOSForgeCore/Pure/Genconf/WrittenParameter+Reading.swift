@@ -60,7 +60,6 @@ extension WrittenParameter {
     return parameters.map(\.trimmed)
   }
 
-  /// Returns whether a line outside a quoted or block scalar is blank or a comment.
   fileprivate static func isComment(_ line: some StringProtocol) -> Bool {
     let first = line.first { $0 != " " && $0 != "\t" }
     return first == nil || first == "#"

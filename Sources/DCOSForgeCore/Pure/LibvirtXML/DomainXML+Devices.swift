@@ -1,7 +1,6 @@
 import ForgeModel
 import FoundationXML
 
-/// The devices in a domain's XML, as libvirt dumps it.
 extension DomainXML {
   static func disks(of domain: XMLTree?) -> [XMLTree] {
     domain?.first("devices")?.elements("disk") ?? []

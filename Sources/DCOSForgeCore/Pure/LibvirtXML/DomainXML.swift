@@ -3,7 +3,6 @@ import FoundationXML
 
 /// The XML of libvirt domains (`https://libvirt.org/formatdomain.html`).
 package enum DomainXML {
-  /// The namespace of dcosforge's element in a domain's metadata.
   package static let namespace = "urn:dcosforge:mark:1"
   package static let prefix = "dcosforge"
 
@@ -163,7 +162,7 @@ package enum DomainXML {
 
   // MARK: metadata
 
-  /// Returns the metadata for libvirt's call that sets it, which adds the namespace itself.
+  /// Returns the metadata element without its namespace, which libvirt adds itself.
   package static func metadataXML(_ metadata: VMMetadata) -> String {
     element(metadata, prefix: "").rendered
   }
@@ -209,7 +208,6 @@ package enum DomainXML {
     return element
   }
 
-  /// Parses the metadata element that libvirt returns for dcosforge's namespace.
   package static func metadata(in xml: String) -> VMMetadata? {
     guard let root = XMLTree(xml), root.localName == "node",
       let cluster = root["cluster"],
@@ -254,7 +252,6 @@ package enum DomainXML {
     XMLElement("shutdown", ["requested": String(time)]).rendered
   }
 
-  /// Fills in the fields of `record` that only the domain's XML provides.
   package static func read(_ xml: String, into record: inout DomainRecord) {
     let root = XMLTree(xml, root: "domain")
     readDevices(of: root, into: &record)
@@ -263,8 +260,7 @@ package enum DomainXML {
       .number("requested", in: 0...Int64(UInt32.max))
   }
 
-  /// Returns the XML of the node's interface with its link set to up, or nil if the link is not
-  /// down.
+  /// Returns the XML that brings the node's link up, or nil if the link is not down.
   package static func reconnectedInterface(in xml: String) -> String? {
     disconnectedInterface(of: XMLTree(xml, root: "domain"))?.rendered
       .replacing(#"<link state="down""#, with: #"<link state="up""#)
@@ -276,7 +272,6 @@ package enum DomainXML {
     return interface?.first("link")?["state"] == "down" ? interface : nil
   }
 
-  /// Returns the path of the serial console's log file.
   package static func consoleFile(in xml: String) -> String? {
     let devices = XMLTree(xml, root: "domain")?.first("devices")
     return devices?.elements("serial").lazy.compactMap { $0.first("log")?["file"] }.first

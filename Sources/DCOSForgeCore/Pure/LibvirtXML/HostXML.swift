@@ -21,7 +21,6 @@ package enum HostXML {
       .first
   }
 
-  /// Returns the domain types that the host offers for x86_64 guests, or nil if the XML is invalid.
   package static func domainTypes(in capabilities: String) -> Set<String>? {
     guard let root = XMLTree(capabilities, root: "capabilities") else { return nil }
     let all = root.elements("guest").compactMap { $0.first("arch") }

@@ -3,10 +3,9 @@ package import FoundationXML
 
 /// The XML of libvirt networks (`https://libvirt.org/formatnetwork.html`).
 package enum NetworkXML {
-  /// Returns the XML of a network whose DHCP and DNS servers have static entries for the nodes.
-  /// DHCP serves no other hosts. Names and the bridge's MAC address are derived from the
-  /// definition, so defining the network again changes nothing. STP is off because the bridge
-  /// cannot have a loop, and STP would block each new port for seconds.
+  /// Returns the XML of a network whose DHCP server serves only the nodes. Names and the bridge's
+  /// MAC address are derived, so defining the network again changes nothing. STP is off because the
+  /// bridge cannot have a loop, and STP would block each new port for seconds.
   package static func render(_ network: NetworkDefinition) -> String {
     let forward: XMLElement? =
       switch network.mode {
@@ -39,7 +38,6 @@ package enum NetworkXML {
     ).rendered
   }
 
-  /// Returns the name of a domain's temporary network, and of that network's bridge.
   package static func temporaryNetworkName(domain uuid: String) -> String { "dcr" + uuid.prefix(8) }
 
   /// Returns the XML of a temporary network without addresses, which one domain joins briefly to be

@@ -3,7 +3,6 @@ import FoundationXML
 
 /// The XML of volumes (`https://libvirt.org/formatstorage.html`).
 package enum VolumeXML {
-  /// The backing file of a qcow2 overlay, on the hypervisor host.
   package struct Backing: Hashable, Sendable {
     var path: String
     var format: String
@@ -45,7 +44,6 @@ package enum VolumeXML {
     ).rendered
   }
 
-  /// Parses libvirt's XML dump of a volume. A size that cannot be parsed becomes zero.
   package static func record(_ name: String, in xml: String) -> VolumeRecord {
     let root = XMLTree(xml, root: "volume")
     func size(_ element: String) -> ByteCount {

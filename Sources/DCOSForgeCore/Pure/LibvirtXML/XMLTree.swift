@@ -41,8 +41,7 @@ package struct XMLTree: Hashable, Sendable {
 
   package subscript(attribute: String) -> String? { attributes[attribute] }
 
-  /// Returns an attribute as a number, if it is in the range. Anyone with write access to the
-  /// hypervisor can store any number.
+  /// Returns the attribute if it is in range. Anyone who can write to libvirt can store any number.
   func number<Number: FixedWidthInteger>(
     _ attribute: String, in range: ClosedRange<Number>
   ) -> Number? {
@@ -55,7 +54,6 @@ package struct XMLTree: Hashable, Sendable {
 
   func first(localName name: String) -> XMLTree? { children.first { $0.localName == name } }
 
-  /// Returns the first child that declares the given namespace.
   func element(in namespace: String) -> XMLTree? {
     children.first { $0.attributes.values.contains(namespace) }
   }

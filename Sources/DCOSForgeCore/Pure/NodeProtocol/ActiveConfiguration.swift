@@ -11,8 +11,7 @@ package struct ActiveConfiguration: Hashable, Sendable {
     package var id = ""
     /// The values from which the configuration was generated, if dcosforge recorded any.
     package var inputs = ""
-    /// The ID that was active when ``inputs`` was recorded. dcosforge up to commit f3c29dd omits
-    /// it.
+    /// The ID that was active when ``inputs`` was recorded. Commit f3c29dd and earlier omit it.
     package var recordedID = ""
 
     package init() {}
@@ -47,7 +46,6 @@ package struct ActiveConfiguration: Hashable, Sendable {
   /// The maximum size of a check program in bytes, as for every other file in `genconf/`.
   package static let checkProgramLimit = 16 << 20
 
-  /// The first three numbers of the release, without a suffix such as `-dev`.
   package var version: DCOSVersion? {
     let numbers = record.release.prefix { $0 != "-" }.split(separator: ".").map { String($0) }
     return DCOSVersion((numbers + ["0"]).prefix(3).joined(separator: "."))
@@ -73,7 +71,6 @@ package struct ActiveConfiguration: Hashable, Sendable {
     }
   }
 
-  /// The output with which a node reports this configuration.
   package var text: String {
     let files: [String] = files.sorted { $0.key < $1.key }.map {
       NodeReport.line(FileRecord.kind, FileRecord(name: $0.key, base64: Data($0.value)))

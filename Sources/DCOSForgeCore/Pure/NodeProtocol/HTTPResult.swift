@@ -33,7 +33,6 @@ package struct HTTPResult: Codable, Hashable, Sendable {
     ![0, 6, 7, 8, 18, 22, 28, 35, 47, 51, 52, 55, 56, 60, 63].contains(status)
   }
 
-  /// A status such as `HTTP 503`, or the reason why no response arrived.
   package var observation: String {
     switch (status, http) {
     case (0, _): "HTTP \(http)"

@@ -1,6 +1,5 @@
-/// The state of the DC/OS installation on a node, as detected by `lib/dcos.sh`.
-/// ``NodeTask/facts(_:)`` prints it as the record `dcos`. ``NodeTask/preflight(_:)`` and
-/// ``NodeTask/readHealth(_:)`` print it as the record `installation`.
+/// The state of the DC/OS installation on a node, as `lib/dcos.sh` detects it. The record's kind is
+/// `dcos` in a node's facts, and `installation` in preflight and health reports.
 package struct InstallationRecord: Codable, Hashable, Sendable {
   /// One of `absent`, `installing`, `installed` and `broken`. `installing` includes an interrupted
   /// installation that can be resumed.

@@ -22,9 +22,7 @@ package enum NodeNumbers {
   package enum Priority: NodeNumber { package static let range = 0...7 }
   /// A count of bytes, blocks or inodes.
   package enum Size: NodeNumber { package static let range: ClosedRange<Int64> = 0...(1 << 53) }
-  /// A duration in milliseconds, of at most one day.
   package enum Milliseconds: NodeNumber { package static let range = 0...86_400_000 }
-  /// A duration in seconds, of at most one day.
   package enum Seconds: NodeNumber { package static let range = 0.0...86_400 }
   /// A clock's estimated error in milliseconds, up to one day. Linux caps the estimate at 16 s.
   package enum ClockError: NodeNumber { package static let range = 0.0...86_400_000 }
@@ -40,7 +38,6 @@ package enum NodeNumbers {
   package enum EpochMicroseconds: NodeNumber {
     package static let range: ClosedRange<Int64> = 0...253_402_300_799_999_999
   }
-  /// The number of a service's tasks that are in one state.
   enum Tasks: NodeNumber { static let range = 0...1_000_000_000 }
   /// An amount of a Mesos resource, either in CPUs or in MiB of memory or disk.
   enum Resource: NodeNumber { static let range = 0.0...1e12 }

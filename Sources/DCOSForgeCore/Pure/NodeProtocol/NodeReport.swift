@@ -2,19 +2,16 @@ package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// The parsed output of a node script, which has one JSON object per line with its kind in the
-/// field `record`. The last line must be `{"record":"end"}`, or the output counts as truncated.
-/// Other lines, such as stray output from a tool, are skipped. Real nodes print records through
-/// `lib/prelude.sh`, and the simulation through ``line(_:_:)``.
+/// The output of a node script: one JSON object per line, with its kind in the field `record`. It
+/// counts as truncated unless it ends with `{"record":"end"}`. Other lines are skipped. Real nodes
+/// print records through `lib/prelude.sh`, and the simulation through ``line(_:_:)``.
 package struct NodeReport: Sendable {
   private struct Header: Decodable {
-    /// The kind of record. It is optional because throwing for a line without it is slower than the
-    /// decoding itself.
+    /// The kind, which is optional because throwing is slower than the decoding itself.
     var record: String?
   }
 
-  /// The number of JSON lines beyond which output counts as truncated. A large node prints a few
-  /// hundred.
+  /// The number of JSON lines beyond which output counts as truncated. Large nodes print hundreds.
   static let objectLimit = 20_000
 
   private let lines: [(record: String, json: Substring)]
@@ -86,7 +83,6 @@ package struct NodeReport: Sendable {
     return record
   }
 
-  /// Returns the line that a node script would print for the record.
   package static func line(_ kind: String, _ record: some Encodable) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -113,7 +109,6 @@ package struct NodeReport: Sendable {
     }
   }
 
-  /// Returns advice if sudo refused to run, and an empty string otherwise.
   package static func sudoAdvice(_ said: String) -> String {
     if said.contains("must have a tty to run sudo") {
       return "add `Defaults:USER !requiretty` to the node's sudoers, or log in as root"
@@ -131,7 +126,6 @@ package struct NodeReport: Sendable {
 }
 
 extension ForgeError {
-  /// The summary and the failed script's own error output, on one line.
   package var summaryWithCause: String {
     category == .step && !observed.isEmpty ? "\(summary): \(ReportText.oneLine(observed))" : summary
   }

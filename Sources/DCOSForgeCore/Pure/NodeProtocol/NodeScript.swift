@@ -23,7 +23,6 @@ package struct NodeScript {
     self.command = command
   }
 
-  /// The raw command line if there is one, or else the values of the variables.
   var arguments: [String] {
     command.map { [$0] }
       ?? variables.flatMap { _, value in

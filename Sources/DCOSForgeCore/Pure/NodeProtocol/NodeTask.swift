@@ -1,22 +1,16 @@
 package import ForgeModel
 
-/// An operation that runs on a node in one SSH exchange.
+/// An idempotent operation that runs on a node in one SSH exchange.
 ///
 /// A real node runs ``script``, while a simulated node acts on the enum case itself, and both print
-/// the same records. Every task is idempotent: it checks first and does only what is missing.
-///
-/// Each task's directory has its request, its script variables, its `Record` types (one JSON line
-/// each), and the `Report` that is parsed from them.
+/// the same records. Each task's directory has its request, script variables, records and report.
 package enum NodeTask: Hashable, Sendable {
   /// A run of the operator's own command line in the login user's shell.
   case shell(String)
-  /// A wait until cloud-init has finished, which prints its result.
   case awaitCloudInit
   /// A read-only inspection that prints the state that planning needs as a ``FactsReport``.
   case facts(FactsRequest)
-  /// The configuration and start of the node's chrony or ntp.
   case configureTime(TimeSettings)
-  /// A query of the clock's synchronization, which prints a ``ClockRecord``.
   case clock
   /// The check, installation and verification of each prerequisite, with one record for each.
   case prepare(Preparation)
@@ -26,7 +20,6 @@ package enum NodeTask: Hashable, Sendable {
   case detectIP(script: String)
   /// A check that the nodes respond, even to packets as large as those of DC/OS's overlay network.
   case reachPeers([IPv4Address])
-  /// A query of a file's SHA-256, which prints 64 digits, or nothing if the file does not exist.
   case checksum(path: String)
   /// A detached run of `dcos_generate_config.sh` on the bootstrap node, and the wait for it.
   case generate(GenerateRequest)
@@ -36,19 +29,16 @@ package enum NodeTask: Hashable, Sendable {
   case fetchServed(url: String)
   /// DC/OS's own preflight for the role, and dcosforge's checks of ports and paths.
   case preflight(Installation)
-  /// The unpacking of the served packages next to `/opt/mesosphere` ahead of the installation,
-  /// without the configuration packages. It prints a ``StageReport``.
+  /// The unpacking of all but the configuration packages next to `/opt/mesosphere`, in advance.
   case stagePackages(url: String)
   /// A run of `dcos_install.sh`, detached to survive a lost connection, and the wait for it.
   case install(Installation)
   /// A download of the packages for an upgrade, which does not affect the running services.
   case fetchPackages(Upgrade)
-  /// A switch to the new packages, or the end of an interrupted one, which restarts all DC/OS
-  /// units. It runs detached, like ``install(_:)``.
+  /// A detached switch to the new packages, which restarts all DC/OS units. It can be resumed.
   case upgrade(Upgrade)
   /// The archiving of the node's settings, and optionally a master's data, in a file on the node.
   case backUp(BackupRequest)
-  /// One phase of restoring a backup.
   case restore(RestoreRequest)
   /// The formatting and mounting of blank data disks, and the growth of every file system.
   case setUpDisks(DiskSetup)
@@ -66,30 +56,23 @@ package enum NodeTask: Hashable, Sendable {
   case describe
   /// A listing or archive of DC/OS's packages, which does not change the node.
   case readPackages(PackageRequest)
-  /// A claim on a node of an imported cluster, which also records the inputs of its DC/OS
-  /// configuration. It prints an ``AuthorizeReport``.
+  /// A claim on an imported node, which also records the inputs of its DC/OS configuration.
   case claim(Adoption)
   /// A query or change of the lease that a master of an imported cluster stores.
   case lease(LeaseRequest)
   /// A comparison of the master's configuration with that on an unmanaged bootstrap node.
   case inspectServed(url: String)
-  /// A query of ZooKeeper and Exhibitor as this master sees them.
   case readQuorum(masters: [IPv4Address])
-  /// A query of the Mesos leader's agents, through the master at this address. With an agent ID,
-  /// the response contains only that agent, however large the cluster is.
+  /// A query of the Mesos leader's agents through the master at `at`. `only` is an agent ID.
   case listAgents(at: IPv4Address, only: String? = nil)
-  /// A query of the state of the node and of every DC/OS component on it.
   case readHealth(HealthRequest)
   /// A query of systemd journals, which may follow them and prints their own JSON objects.
   case readLogs(LogRequest)
-  /// A read-only collection of information that may explain a failure.
   case collectEvidence(EvidenceRequest)
   /// An operator API call to the Mesos leader, through the master at this address.
   case callMesos(OperatorCall, at: IPv4Address)
-  /// A request to Marathon to create, list or delete trial apps, which prints a ``TrialReport``.
   case trial(TrialRequest)
-  /// A request to Marathon to forget these instances, if any, and their persistent volumes. It
-  /// prints those that remain as a ``ResidentsReport``.
+  /// A request to Marathon to forget these instances and their volumes, and to list the rest.
   case releaseInstances([ResidentInstance], at: IPv4Address)
   /// A query of the cluster's HTTP APIs through this node's own address.
   case ask(ClusterQuery, at: IPv4Address)
@@ -109,8 +92,7 @@ extension NodeTask {
   /// The limit for reports on one node, which have at most a few hundred records and excerpts.
   private static let smallOutputLimit = 1 << 20
   /// The limit for tasks that relay other programs' output, or whose output grows with the cluster.
-  /// Each agent takes 3 to 5 KiB in a Mesos response. Parsing this much needs less than 100 MiB of
-  /// memory.
+  /// A Mesos response has 3 to 5 KiB per agent. Parsing this much takes under 100 MiB of memory.
   private static let largeOutputLimit = 8 << 20
 
   /// The number of bytes on both streams together beyond which the task is terminated.

@@ -11,7 +11,6 @@ package enum ReportText {
   /// The number of bytes at the end of a text that are searched for its last lines.
   static let tailLimit = 64 << 10
 
-  /// Returns the nonempty lines, up to ``lineLimit``.
   package static func lines(_ text: String) -> [Substring] {
     Array(text.split(maxSplits: lineLimit, whereSeparator: \.isNewline).prefix(lineLimit))
   }
@@ -20,7 +19,6 @@ package enum ReportText {
     String(decoding: text.utf8.suffix(tailLimit), as: UTF8.self)
   }
 
-  /// Returns the last nonblank lines, each shortened to a readable length.
   package static func tail(_ text: String, lines limit: Int = 6) -> String {
     lines(end(of: text).cleaned)
       .filter { line in line.contains { !$0.isWhitespace } }

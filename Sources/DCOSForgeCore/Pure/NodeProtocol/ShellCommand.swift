@@ -2,7 +2,6 @@ package import ForgeModel
 
 /// Command lines for a POSIX shell.
 package enum ShellCommand {
-  /// Quotes an argument so that the shell takes it literally.
   package static func quoted(_ word: String) throws(ForgeError) -> String {
     guard !word.utf8.contains(0) else {
       throw ForgeError(
@@ -18,8 +17,7 @@ package enum ShellCommand {
     return line.joined(separator: " ")
   }
 
-  /// Converts the operator's arguments to a command line. A single one stays unquoted, so that
-  /// variables, pipes and globs work.
+  /// Leaves a single argument unquoted, so that variables, pipes and globs work.
   package static func commandLine(_ words: [String]) throws(ForgeError) -> String {
     if let only = words.first, words.count == 1 { return only }
     return try line(words)

@@ -7,12 +7,10 @@ package final class Blueprint: Sendable {
   package let wanted: WantedCluster
   package let request: Request
   package let replacement: Replacement
-  /// The parameters for running `dcos_generate_config.sh`.
   package let generation: GenerateRequest
   package let identity: ClusterIdentity
   /// The settings in VM metadata that all VMs share, such as the image and the network.
   let commonParts: [MachinePart: String]
-  /// The parsed entries of `ssh.authorized_keys`.
   let listedKeys: [AuthorizedKey]
   let keyLabels: [String]
   let unseededKeys: [AuthorizedKey]
@@ -76,14 +74,12 @@ package final class Blueprint: Sendable {
     return sum.map(baseName) == volume ? sum : nil
   }
 
-  /// Returns a node's system disk, which is a copy-on-write overlay of the base image.
   package func diskVolume(_ node: NodeSpec) -> VolumeDefinition {
     VolumeDefinition(
       name: volumes(node).disk, capacity: node.size.disk, format: .qcow2,
       backing: baseVolume.name)
   }
 
-  /// Returns the volume names for the node's current generation.
   package func volumes(
     _ node: NodeSpec, format: MachineVolumes.Format = .digest
   ) -> MachineVolumes {
@@ -113,7 +109,6 @@ package final class Blueprint: Sendable {
     return domain
   }
 
-  /// Returns the metadata of a newly created VM.
   package func metadata(_ node: NodeSpec) -> VMMetadata {
     var metadata = VMMetadata(
       cluster: spec.name, node: node.name, role: node.role, address: node.address,
@@ -131,7 +126,6 @@ package final class Blueprint: Sendable {
 
   package func generation(_ node: NodeSpec) -> Int { wanted.keys.hosts[node.name]?.generation ?? 1 }
 
-  /// Returns the settings that a VM's metadata records, so that later changes are detected.
   private func parts(_ node: NodeSpec) -> [MachinePart: String] {
     var parts = commonParts
     parts[.role] = node.role.rawValue
@@ -171,12 +165,10 @@ package final class Blueprint: Sendable {
     "\(ssh.user):\(ssh.port) \(short(digest([ssh.user, String(ssh.port)] + keys)))"
   }
 
-  /// Returns the digest under which a VM's metadata records the cluster's user key.
   package static func userKeyPart(_ publicLine: String) -> String { short(digest([publicLine])) }
 
   // MARK: the bootstrap node
 
-  /// The path on the bootstrap node to which the nginx image's archive is uploaded.
   package static let nginxArchivePath = bootstrapDirectory + "/nginx-image.tar"
 
   package func serving(_ node: NodeSpec) -> NginxSettings {
@@ -197,7 +189,6 @@ package final class Blueprint: Sendable {
     return preparation
   }
 
-  /// Returns the scripts that a node runs in a phase, in execution order.
   package func scripts(_ phase: ScriptSpec.Phase, on node: NodeSpec) -> [OperatorScript] {
     spec.site.scripts.filter { $0.runs(phase, on: node.role) }.map {
       OperatorScript(
@@ -324,7 +315,6 @@ package enum MachineTransition: Hashable, Sendable {
     return metadata.isReimaging || !metadata.dataDisks.isEmpty
   }
 
-  /// The changes that take effect when the VM is started or restarted.
   package var appliedChanges: [MachineChange] {
     switch self {
     case .start(_, let changes), .restart(let changes): changes

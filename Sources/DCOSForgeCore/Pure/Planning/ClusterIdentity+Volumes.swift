@@ -43,7 +43,6 @@ package struct MachineVolumes: Hashable, Sendable {
     return volumes
   }
 
-  /// Returns a copy with the VM's newest system disk among `names`, or nil if there is none.
   package func withLatestSystemDisk(among names: some Sequence<String>) -> MachineVolumes? {
     let disks = names.compactMap { name in creationTime(ofSystemDisk: name).map { ($0, name) } }
     guard let latest = disks.max(by: <) else { return nil }
@@ -66,8 +65,7 @@ package struct MachineVolumes: Hashable, Sendable {
       && name.utf8.count == stem.utf8.count + ".data-01234567.qcow2".utf8.count
   }
 
-  /// Returns whether the name belongs to one of these volumes, not counting data disks. Rotated
-  /// console logs count too, which virtlogd names `NAME.0` and so on.
+  /// Returns false for data disks, and true for console logs that virtlogd rotated to `NAME.0`.
   package func contains(_ name: String) -> Bool {
     if all.contains(name) { return true }
     if format == .digest, name == metadataVolume || name == checkpoint { return true }
@@ -143,7 +141,6 @@ extension ClusterIdentity {
     return nodes.flatMap { volumes(of: $0, among: unknown, domains: candidates[$0, default: []]) }
   }
 
-  /// Returns whether a volume's name alone shows that dcosforge created it.
   package func isManagedVolumeName(_ volume: String) -> Bool {
     Blueprint.isBaseImage(volume) || PreparedLayer.owns(volume) || owner(of: volume) != nil
       || referencedPool(volume) != nil
@@ -154,8 +151,7 @@ extension ClusterIdentity {
       || plainVolumes(among: names, domains: domains).contains(where: isNodeDisk)
   }
 
-  /// Returns the volumes that record the settings of kept disks: each VM's metadata volume, or else
-  /// its seed image.
+  /// Returns each VM's metadata volume, or else its seed image, for the settings of kept disks.
   package func metadataVolumes(among names: [String]) -> [String] {
     let all = Set(names)
     return names.filter { name in

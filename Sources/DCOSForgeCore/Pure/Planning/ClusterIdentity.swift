@@ -6,7 +6,6 @@ import ForgeSupport
 package final class ClusterIdentity: Sendable {
   package let spec: ClusterSpec
   package let networkUUID: String
-  /// The pool's UUID on every hypervisor.
   package let poolUUID: String
 
   package init(_ spec: ClusterSpec) {
@@ -15,7 +14,6 @@ package final class ClusterIdentity: Sendable {
     poolUUID = Self.uuid("pool", spec.name)
   }
 
-  /// The pool's name on every hypervisor.
   package var poolName: String { "dcosforge-\(spec.name)" }
 
   /// Returns the cluster's pool on a hypervisor. An active pool keeps its directory. Otherwise the
@@ -49,9 +47,8 @@ package final class ClusterIdentity: Sendable {
     return defaults.contains(path) ? defaults : [path]
   }
 
-  /// Returns another pool that has the same name as the cluster's pool, or that uses one of these
-  /// directories. libvirt allows only one pool per directory, whether active or not
-  /// (virStoragePoolObjListAdd).
+  /// Returns another pool with the name of the cluster's pool, or in one of these directories.
+  /// libvirt allows only one pool per directory, even an inactive one (virStoragePoolObjListAdd).
   package func conflictingPool(among pools: [PoolRecord], at paths: [String]) -> PoolRecord? {
     pools.first { pool in
       pool.uuid != poolUUID
@@ -133,7 +130,6 @@ package final class ClusterIdentity: Sendable {
     }
   }
 
-  /// The result of looking up a node's domain.
   package enum Place: Hashable, Sendable {
     case empty
     /// A domain with the cluster's metadata and the UUID derived from it.

@@ -10,7 +10,6 @@ package enum Commit: Hashable, Sendable {
   case restore(snapshot: String)
   case abandonRestore(snapshot: String)
 
-  /// Returns the metadata with the decision recorded, or nil if that does not concern the VM.
   package func applied(to metadata: VMMetadata) -> VMMetadata? {
     var metadata = metadata
     switch self {
@@ -29,10 +28,10 @@ package enum Commit: Hashable, Sendable {
   }
 }
 
-/// The decision to give nodes new VMs, which is the only way to get a clean node because DC/OS has
-/// no uninstaller. It takes hold of a node once that node's VM is powered off: it is recorded in
-/// the VM's metadata, and the node's generation is then incremented. Any later run goes on with the
-/// replacement of that node, and keeps its disks.
+/// The decision to give nodes new VMs, the only way to get clean ones: DC/OS has no uninstaller.
+/// Once a node's VM is powered off, the wipe is recorded in its metadata and the generation is
+/// incremented. From then on the wipe has taken hold of the node: any later run goes on replacing
+/// it, and keeps its disks.
 package struct WipeCommit: Hashable, Sendable {
   /// The highest generation among each node's VM and kept disks. A wipe continues from there, so
   /// that it never reuses existing disks.

@@ -160,8 +160,7 @@ struct ConvergencePlanner {
     machines.steps(nodeState) + installation.preparationSteps(nodeState)
   }
 
-  /// Lists the steps from the first phase to the last. Each step runs as soon as its dependencies
-  /// in `StepCatalog` allow, so the phases overlap.
+  /// Returns the steps by phase. The phases overlap as far as `StepCatalog`'s dependencies allow.
   private func steps() -> [PlannedStep] {
     let reimages = ReimagePlanner(request: request, assessor: step.assessor, step: step)
     // 1. Create the network and the storage pool, and upload the base image.
@@ -198,7 +197,6 @@ struct ConvergencePlanner {
     return steps + erasure.steps(nodeStates, requiring: stepsSoFar())
   }
 
-  /// Returns a refusal for each node that a wipe does not name, but would replace or erase.
   private func unnamedNodeRefusals(_ steps: [PlannedStep]) -> [ForgeError] {
     guard request.command == .wipe else { return [] }
     let named = Set(request.wiping + request.reimaging)
@@ -306,7 +304,6 @@ struct ConvergencePlanner {
 
 private struct Refusal {
   let error: ForgeError
-  /// The node for which a new VM would resolve the refusal.
   let brokenVM: NodeName?
 
   init(_ error: ForgeError, brokenVM: NodeName? = nil) {

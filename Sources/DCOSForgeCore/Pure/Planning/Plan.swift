@@ -13,14 +13,12 @@ package struct PlannedStep: Hashable, Sendable {
   package var after: [StepID]
   /// The timeout for all attempts together.
   package var limit: Duration
-  /// Whether the step counts against `parallel.preparations`.
   package var usesPreparationSlot: Bool
   /// Whether the step may exceed `parallel.preparations`, because the whole run waits for it. Only
   /// the default limit may be exceeded, never one that is set in the cluster file.
   package var mayExceedPreparationLimit = false
   package var losses: [Loss] = []
   package var erasedDisks: [VolumeID] { losses.compactMap(\.erasedDisk) }
-  /// Whether the step does more than check or wait.
   package var changes: Bool { id.kind.row.changes }
 
   package init(
@@ -55,7 +53,6 @@ package struct Plan: Hashable, Sendable {
   package var unreachable: [String: ForgeError] = [:]
   /// The hypervisor of each VM, or nil if the plan concerns no VM.
   package var placement: Placement?
-  /// Whether the VMs are emulated, which is many times slower than KVM.
   package var isEmulated = false
   /// The concurrency limits for the cluster's hypervisors, or nil if the plan installs nothing.
   package var parallel: ParallelSpec?
@@ -63,20 +60,17 @@ package struct Plan: Hashable, Sendable {
   package var createsCluster = false
   /// Whether the plan needs `--yes` or a confirmation, even when no prompt can be shown.
   package var needsConfirmation = false
-  /// Whether the plan replaces a lost majority of the masters, so that no quorum is left to
-  /// protect.
+  /// Whether the plan replaces a lost majority of the masters, and so has no quorum to protect.
   package var rebuildsMasters = false
   /// The kept disks that the plan neither uses nor erases.
   package var keptDisks: [KeptDisk] = []
   package var commit: Commit?
-  /// The system disk that each new VM replaces.
   package var replacedDisks: [NodeName: String] = [:]
   /// The generation to which `wipe --undo` sets each node back once the steps have succeeded.
   package var restoredGenerations: [NodeName: Int] = [:]
   /// The agents that an undo returns to their disks, but that cannot rejoin.
   package var goneAgents: [NodeName] = []
-  /// An error that names the selected nodes that the plan skips. The run ends with it even if all
-  /// its steps succeed.
+  /// An error that names the skipped nodes. The run ends with it even if all its steps succeed.
   package var skipped: ForgeError?
 
   /// The steps' losses without duplicates, the most severe first.
@@ -104,17 +98,14 @@ package struct Plan: Hashable, Sendable {
     step.changes && step.id.node.flatMap { unseen[$0] } == nil
   }
 
-  /// Whether running the plan is known to change something.
   package var hasChanges: Bool { !restoredGenerations.isEmpty || steps.contains(where: changes) }
 
-  /// Returns the plan without the steps of later stages.
   package func until(_ stage: Stage) -> Plan {
     var plan = self
     plan.steps.removeAll { $0.id.kind.stage > stage }
     return plan
   }
 
-  /// Returns the plan without the steps of nodes that may be on an unreachable hypervisor.
   package func skippingUnlocatedNodes(_ observed: ObservedCluster, of spec: ClusterSpec) -> Plan {
     let nodes = observed.unlocatedNodes(of: spec).map(\.name)
     let skipped = Set(nodes)

@@ -1,8 +1,7 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A pure function from a request and the wanted and observed cluster to a plan. It delegates to a
-/// specialized planner for each job, and runs every safety check on the result.
+/// A pure function from a request and the wanted and observed cluster to a safety-checked plan.
 package struct Planner: Sendable {
   private let file: ClusterSpec
   private let beforeCommit: ObservedCluster
@@ -59,7 +58,6 @@ package struct Planner: Sendable {
   package var ownership: ClusterOwnership { inventory.ownership }
   package var hasObjects: Bool { inventory.hasObjects }
 
-  /// The checksum of the installer that the bootstrap node is known to serve.
   package var servedInstaller: SHA256Sum? {
     if case .facts(let facts)? = file.bootstrap.flatMap({ observed.nodes[$0.name] }) {
       facts.served
@@ -121,7 +119,6 @@ package struct Planner: Sendable {
     ).problems(addresses: addresses)
   }
 
-  /// Returns the checks that `doctor` lists for a hypervisor, or none if it was not observed.
   package func hostChecks(on name: String) -> [HostCheck] {
     HostChecks(inventory: inventory).checks(nodeStates, on: name)
   }

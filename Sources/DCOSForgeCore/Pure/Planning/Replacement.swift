@@ -18,6 +18,5 @@ extension Blueprint {
     return request.action == .repair(.start) ? Command.repair.rawValue : request.command.rawValue
   }
 
-  /// Whether the run restarts running VMs to apply their new size.
   var appliesResizes: Bool { request.command == .up && replacement.nodes.isEmpty }
 }

@@ -40,7 +40,6 @@ package struct Request: Hashable, Sendable {
   package private(set) var action: Action
   /// Whether to skip safety checks and drains, and power off guests that do not shut down.
   package let force: Bool
-  /// Whether agents are drained before a restart or an upgrade.
   package let drains: Bool
   /// Whether DC/OS may be changed in place in ways that its documentation does not cover.
   package let acceptsRisk: Bool
@@ -67,7 +66,6 @@ package struct Request: Hashable, Sendable {
     return request
   }
 
-  /// The command, which determines the kinds of step that the plan may contain.
   package var command: Command {
     switch action {
     case .up: .up
@@ -117,7 +115,6 @@ package struct Request: Hashable, Sendable {
 
 package enum PowerAction: String, CaseIterable, Sendable { case stop, start, restart }
 
-/// The nodes that a run covers, and the stage at which it ends.
 package enum RunExtent: Hashable, Sendable {
   case cluster(until: Stage)
   /// The given nodes, the masters and the bootstrap node. No other agent is read or changed.

@@ -14,7 +14,6 @@ struct ByteSet: Sendable {
     return byte < 128 && (high &>> UInt64(byte & 63)) & 1 == 1
   }
 
-  /// Returns the index of the first byte in `range` that is not in the set, or the range's end.
   func end(in bytes: [UInt8], _ range: Range<Int>) -> Int {
     var index = range.lowerBound
     while index < range.upperBound, contains(bytes[index]) { index += 1 }
@@ -26,7 +25,6 @@ struct ByteSet: Sendable {
 }
 
 extension UInt8 {
-  /// The byte with an uppercase ASCII letter converted to lowercase.
   var lowered: UInt8 { self &- 0x41 < 26 ? self | 0x20 : self }
   var isLetter: Bool { (self | 0x20) &- 0x61 < 26 }
   var isLowercaseLetter: Bool { self &- 0x61 < 26 }
@@ -39,7 +37,6 @@ extension UInt8 {
 }
 
 extension ArraySlice<UInt8> {
-  /// Whether the bytes look like base64 rather than a word.
   var looksLikeBase64: Bool {
     let small = count(where: \.isLowercaseLetter)
     return small > 0 && 3 * (count - small) >= count

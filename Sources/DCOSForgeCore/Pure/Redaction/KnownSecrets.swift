@@ -24,7 +24,6 @@ struct KnownSecrets: Sendable {
     self.prefixFilter = prefixFilter
   }
 
-  /// Returns a 12-bit hash of eight bytes.
   private static func hash(_ window: UInt64) -> Int {
     Int(truncatingIfNeeded: (window &* 0x9E37_79B9_7F4A_7C15) &>> 52)
   }

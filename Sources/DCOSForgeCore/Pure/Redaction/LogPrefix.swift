@@ -69,7 +69,6 @@ struct LogPrefix {
       return true
     }
 
-    /// Consumes consecutive bytes in `set`, and returns whether there was at least one.
     private mutating func takeAll(_ set: ByteSet, orBeyondASCII: Bool = false) -> Bool {
       let start = index
       while index < end, set.contains(bytes[index]) || orBeyondASCII && bytes[index] >= 128 {

@@ -13,7 +13,6 @@ package struct Redaction: Sendable {
   /// Creates a redaction that also removes the `known` secrets, given in base64 or hexadecimal.
   package init(known: [String] = []) { self.known = KnownSecrets(known) }
 
-  /// Returns the text with its secrets redacted and its line breaks preserved.
   package func text(_ text: String) -> String {
     var stream = Stream(self)
     return stream.texts([text])[0]
@@ -152,7 +151,6 @@ extension Redaction {
     }
   }
 
-  /// Appends the scanned line to `shown`, with placeholders for found and known secrets.
   private func append(_ scanner: SecretScanner, to shown: inout [UInt8]) {
     var next = scanner.start
     for secret in scanner.secrets {

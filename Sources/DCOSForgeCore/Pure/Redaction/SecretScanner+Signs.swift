@@ -103,14 +103,12 @@ extension SecretScanner {
     Self.blanks.end(in: bytes, index..<end)
   }
 
-  /// Returns the index after the quote at `index`, which backslashes may precede.
   func pastQuote(from index: Int) -> Int? {
     var index = index
     while index < end, bytes[index] == UInt8(ascii: "\\") { index += 1 }
     return index < end && bytes[index].isQuote ? index + 1 : nil
   }
 
-  /// Returns the range of the quote directly before `name`, including its backslashes.
   func quote(before name: Range<Int>) -> Range<Int>? {
     guard let quote = bytes[start..<name.lowerBound].indices.last, bytes[quote].isQuote else {
       return nil
@@ -119,7 +117,6 @@ extension SecretScanner {
     return (quote - slashes)..<name.lowerBound
   }
 
-  /// The width of the line's indentation, counting the dash of a YAML list item.
   var indent: Int {
     bytes[start..<end].prefix { Self.blanks.contains($0) || $0 == UInt8(ascii: "-") }.count
   }

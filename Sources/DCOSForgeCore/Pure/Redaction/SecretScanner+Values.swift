@@ -1,7 +1,6 @@
 extension SecretScanner {
   // MARK: where values begin
 
-  /// Returns the index at which the value of `name` starts.
   func value(of name: Range<Int>) -> Int? {
     let isOption = bytes[name.lowerBound] == UInt8(ascii: "-")
     var index = Self.closing.end(in: bytes, name.upperBound..<end)
@@ -23,8 +22,7 @@ extension SecretScanner {
     return isOption && index > name.upperBound && bytes[index] != UInt8(ascii: "-") ? index : nil
   }
 
-  /// Returns the index after a separator such as `=`, `:`, `=>`, `:=`, `->` or `%3D`, but not after
-  /// the `::` of a qualified name.
+  /// Returns the index after a separator such as `=`, `:`, `=>`, `:=`, `->` or `%3D`, but not `::`.
   private func endOfSign(at index: Int) -> Int? {
     if has("-> ", at: index) { return index + 2 }
     if has("%3d", at: index) || has("%3a", at: index) { return index + 3 }
@@ -190,7 +188,6 @@ extension SecretScanner {
 
   // MARK: classifying values
 
-  /// Returns whether the value is a literal such as `null` or `true`, or a file path.
   func isNonSecret(at value: Int, isWholeLine: Bool) -> Bool {
     let inside = pastQuote(from: value)
     let first = inside ?? value
@@ -211,8 +208,7 @@ extension SecretScanner {
     return isPath ? path.endIndex : nil
   }
 
-  /// Returns whether a short name means no password, as in `pass=12`, `PASS: a test` or
-  /// `PWD=/root`.
+  /// Returns whether a short name has no secret, as in `pass=12`, `PASS: a test` or `PWD=/root`.
   func isCountOrPath(behind name: Range<Int>) -> Bool {
     guard let value = value(of: name), value < end else { return false }
     let text = bytes[(pastQuote(from: value) ?? value)..<end]

@@ -37,7 +37,6 @@ struct SecretScanner {
   let end: Int
   /// The secrets, in the order of their positions.
   private(set) var secrets: [Secret] = []
-  /// The way in which the line's last secret continues on the following lines, if it does.
   private(set) var open: OpenSecret?
   /// Whether the line ends a private key that started on an earlier line.
   private(set) var endsKey = false
@@ -150,7 +149,6 @@ struct SecretScanner {
     return stop
   }
 
-  /// The letter of the option in which `program` takes a secret, such as `a` for `redis-cli`.
   private var secretOption: UInt8? {
     switch program {
     case .login: UInt8(ascii: "p")
@@ -160,7 +158,6 @@ struct SecretScanner {
     }
   }
 
-  /// Redacts the secret that follows `name`, with or without a separator such as `=`.
   private mutating func readDirective(_ name: Range<Int>) -> Int {
     let word = pastBlanks(from: name.upperBound)
     let hasSign = word == name.upperBound || value(of: name) != nil
@@ -237,7 +234,6 @@ struct SecretScanner {
     return stop
   }
 
-  /// Redacts a value that is quoted, bracketed or bare.
   private mutating func readValue(from value: Int, _ extent: ValueExtent) -> Int {
     // A prefix may precede the quote, as in Python's `u'x'` and Erlang's `<<"x">>`.
     let opening =

@@ -9,7 +9,6 @@ package enum ForeignJSON {
   /// The maximum number of values for up to 64 MB. Real documents have one for every 16 bytes.
   package static let largeValueLimit = 8_000_000
 
-  /// Decodes the JSON, or throws `DecodingError` if it is invalid or exceeds a limit.
   package static func decode<Value: Decodable>(
     _ type: Value.Type, from text: Data, valueLimit: Int = valueLimit
   ) throws -> Value {

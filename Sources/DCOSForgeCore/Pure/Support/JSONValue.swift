@@ -92,14 +92,12 @@ extension JSONValue: Codable {
 }
 
 extension Encodable {
-  /// Returns the value in the format of dcosforge's JSON results.
   package func prettyJSON() throws -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
     return String(decoding: try encoder.encode(self), as: UTF8.self)
   }
 
-  /// Returns the value as JSON on a single line, for output that streams one result per line.
   package func lineJSON() throws -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

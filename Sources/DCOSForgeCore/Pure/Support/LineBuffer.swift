@@ -26,7 +26,6 @@ package struct LineBuffer {
     return lines
   }
 
-  /// Removes and returns the bytes after the last line ending, if any.
   package mutating func end() -> [UInt8]? {
     defer { rest = [] }
     return rest.isEmpty ? nil : Self.line(rest)

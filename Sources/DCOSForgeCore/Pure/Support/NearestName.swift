@@ -1,5 +1,4 @@
-/// Returns the known name that a misspelled name most likely means, or nil if none is close. It
-/// ignores case, and treats hyphens and underscores as equal.
+/// Returns the closest known name, if any is close. It ignores case, and treats `-` as `_`.
 package func nearest(to name: String, among known: [String]) -> String? {
   let limit = max(1, min(3, name.utf8.count / 3))
   guard name.utf8.count <= 64 else { return nil }

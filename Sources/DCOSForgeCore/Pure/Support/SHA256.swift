@@ -2,7 +2,6 @@ import CCrypto
 
 /// An incremental SHA-256 hash.
 @safe package struct SHA256: ~Copyable {
-  /// The name and version of the library that implements the hash.
   package static var library: String {
     "libcrypto " + (unsafe String(cString: ccrypto_version()))
   }

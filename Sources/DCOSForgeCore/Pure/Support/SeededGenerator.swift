@@ -4,8 +4,7 @@ package struct SeededGenerator: Sendable {
 
   package init(seed: UInt64) { state = seed }
 
-  /// Creates a separate sequence for `stream`, so that one component's draws do not affect
-  /// another's.
+  /// Creates a separate sequence for `stream`, so that components do not affect each other's draws.
   package init(seed: UInt64, stream: String) {
     var digest = TraceDigest()
     digest.combine(stream)
@@ -47,7 +46,6 @@ package struct TraceDigest: Sendable {
     combine(0)
   }
 
-  /// Adds the low 16 bits of a number to the digest.
   package mutating func combine(small number: Int) {
     combine(UInt8(truncatingIfNeeded: number))
     combine(UInt8(truncatingIfNeeded: number >> 8))

@@ -15,7 +15,6 @@ import CCrypto
     guard done else { return nil }
   }
 
-  /// Derives the key from a seed, or returns nil if the seed does not have 32 bytes.
   package convenience init?(seed: some Collection<UInt8>) {
     guard seed.count == CCRYPTO_SEED else { return nil }
     unsafe self.init(owning: ccrypto_key_of_seed(Array(seed)))

@@ -1,13 +1,11 @@
 /// Text that is safe to print to a terminal, because its control characters are replaced. Only this
 /// type creates escape sequences, and all output for users goes through it.
 package struct TerminalText: Hashable, Sendable, ExpressibleByStringLiteral {
-  /// The text to print, including any escape sequences that this type has added.
   package private(set) var content: String
 
   /// Sanitizes untrusted text, and keeps its tabs and line feeds.
   package init(_ text: String) { content = text.cleaned }
 
-  /// Sanitizes untrusted bytes, and also replaces any invalid UTF-8.
   package init(bytes: [UInt8]) { self.init(String(decoding: bytes, as: UTF8.self)) }
 
   /// Sanitizes untrusted text and applies a style, an SGR parameter (ECMA-48, section 8.3.117).
@@ -93,8 +91,7 @@ extension String {
     return text.replacing("\t", with: " ").replacing("\n", with: "\u{FFFD}")
   }
 
-  /// The text with `\uXXXX` for each character that could control a terminal. JSON keeps its
-  /// meaning.
+  /// The text with `\uXXXX` for each terminal control character. JSON keeps its meaning.
   package var escaped: String {
     guard unicodeScalars.contains(where: \.controlsTerminal) else { return self }
     var text = ""
@@ -131,7 +128,6 @@ extension String {
     self + String(repeating: " ", count: max(0, width - count))
   }
 
-  /// Returns the text truncated to `width` characters, with an ellipsis if it was longer.
   package func cut(to width: Int) -> String {
     // The text is first limited to eight Unicode scalars per column, because one character can have
     // any number of scalars, although in legitimate text it rarely has many.
@@ -142,7 +138,6 @@ extension String {
 }
 
 extension Int {
-  /// Returns the count with the singular or plural of `word`, such as `1 change` or `2 changes`.
   package func of(_ word: String) -> String { "\(self) \(word)\(self == 1 ? "" : "s")" }
 }
 

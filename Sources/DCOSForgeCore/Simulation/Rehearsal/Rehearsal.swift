@@ -1,4 +1,3 @@
-package import DCOSForgeCore
 import ForgeDCOS
 package import ForgeEngine
 package import ForgeEvents
@@ -6,9 +5,10 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
-package import ForgeSimulation
 import ForgeState
 import ForgeSupport
+package import ForgeWorkflows
+package import ForgeWorld
 internal import FoundationEssentials
 
 /// A run of the real commands against a simulated cluster, checked by all ``Invariants``.
@@ -17,7 +17,6 @@ package struct Rehearsal: Sendable {
   let genconf: GenconfFiles
   private let changedGenconf: GenconfFiles
   let host: HostFacts
-  /// The cache of script output that all clusters of this rehearsal share.
   let cache = OutputCache()
   private let healthy = Locked<HealthyCluster?>(nil)
 
@@ -184,16 +183,13 @@ package struct SimulationRun: Sendable {
     case killed
   }
 
-  /// The result of one command within the scenario.
   package struct CommandRun: Sendable {
     /// The command line, such as `wipe lxb001`.
     package var command: String
     package var ending: Ending
     /// The duration in virtual time.
     package var elapsed: Duration
-    /// The number of changes to the simulated world.
     package var changes: Int
-    /// The number of journal records written.
     package var records: Int
     /// The number of executor jobs, or 0 if the command did not finish.
     package var jobs = 0
@@ -207,32 +203,25 @@ package struct SimulationRun: Sendable {
 
   package var scenario: Scenario
   package var commandRuns: [CommandRun] = []
-  /// The events of all commands, if the caller asked to keep them.
   package var events: [Event] = []
-  /// The violated invariant, if any.
   package var violation: String?
   /// The last events in the simulated world before the violation.
   package var lastEvents: [String] = []
   /// The virtual time that the cluster took to become healthy, or nil if it never did.
   package var timeToHealthy: Duration?
-  /// The number of invariant checks.
   package var checks = 0
   /// A digest of every event, which is the same for a seed on every machine.
   package var digest: UInt64 = 0
 }
 
-/// A summary of the simulations of a range of seeds.
 package struct SeedSummary: Sendable {
   package struct Entry: Sendable {
     package var seed: UInt64
     package var beginning: Scenario.Beginning
-    /// The violated invariant, if any.
     package var violation: String?
     /// The virtual time that the cluster took to become healthy, or nil if it never did.
     package var timeToHealthy: Duration?
-    /// The number of commands that ran.
     package var runs: Int
-    /// The number of invariant checks.
     package var checks: Int
     package var digest: UInt64
 

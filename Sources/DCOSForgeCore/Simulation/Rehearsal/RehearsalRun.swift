@@ -4,8 +4,8 @@ import ForgeEvents
 import ForgeModel
 import ForgePlanning
 import ForgePorts
-import ForgeSimulation
 import ForgeSupport
+import ForgeWorld
 
 /// A recorder that passes a command's events to the invariants, and injects its interruption.
 final class RunRecorder: Sendable {
@@ -33,10 +33,8 @@ final class RunRecorder: Sendable {
     (cancellations, canceller) = AsyncStream<Void>.makeStream()
   }
 
-  /// The number of journal records that the command has written.
   var count: Int { records.withLock(\.self) }
 
-  /// The command's events, or none without `keepsEvents`.
   var events: [Event] { kept?.withLock(\.self) ?? [] }
 
   private func receive(_ event: Event) {
@@ -55,7 +53,6 @@ final class RunRecorder: Sendable {
     }
   }
 
-  /// Returns the UUID of the lease on each hypervisor for the command with this sequence number.
   static func leases(_ number: Int, of spec: ClusterSpec) -> [(hypervisor: String, uuid: String)] {
     spec.hypervisors.enumerated().map { ($1.name, leaseUUID(number + $0 * 1_000_000)) }
   }
@@ -93,7 +90,6 @@ final class RunRecorder: Sendable {
     }
   }
 
-  /// Runs `body` as one command, and cancels it where the scenario says so.
   func run(
     _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {

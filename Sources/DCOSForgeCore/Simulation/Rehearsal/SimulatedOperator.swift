@@ -1,8 +1,8 @@
-import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
-import ForgeSimulation
+import ForgeWorkflows
+import ForgeWorld
 
 /// A delegate without a terminal that tells the invariants which losses the plan showed.
 struct SimulatedOperator: RunDelegate {

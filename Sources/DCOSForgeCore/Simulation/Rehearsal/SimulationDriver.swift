@@ -1,4 +1,3 @@
-import DCOSForgeCore
 import ForgeDCOS
 import ForgeEngine
 import ForgeEvents
@@ -6,8 +5,9 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 import ForgeRedaction
-import ForgeSimulation
 import ForgeSupport
+import ForgeWorkflows
+import ForgeWorld
 
 /// The saved state of a healthy cluster, from which scenarios can start.
 struct HealthyCluster: Sendable {
@@ -23,7 +23,6 @@ struct SimulationDriver {
   private let keys: SimulatedKeys
   private let began: Moment
   var simulationRun: SimulationRun
-  /// Whether ``simulationRun`` collects the events of every command.
   var keepsEvents = false
 
   /// The number of attempts to bring the cluster up before the faults are removed.
@@ -46,7 +45,7 @@ struct SimulationDriver {
     return limits
   }
 
-  /// Creates the world for a scenario, which becomes an `up` from nothing without `healthyCluster`.
+  /// Creates the world for a scenario. Without `healthyCluster`, it runs `up` from nothing.
   init(_ rehearsal: Rehearsal, _ scenario: Scenario, _ healthyCluster: HealthyCluster? = nil) {
     self.rehearsal = rehearsal
     keys = SimulatedKeys(rehearsal.spec)
@@ -73,7 +72,6 @@ struct SimulationDriver {
     began = cluster.virtualClock.now
   }
 
-  /// A copy of the cluster's state, if it is healthy and no invariant was violated.
   var healthyCluster: HealthyCluster? {
     isUp && simulationRun.violation == nil
       ? HealthyCluster(world: cluster.state, knowledge: invariants.knowledge) : nil
@@ -102,7 +100,6 @@ struct SimulationDriver {
     close()
   }
 
-  /// Runs the scenario's command without the `up` and `destroy` that normally follow it.
   mutating func runScenarioCommand() {
     act()
     close()
@@ -156,7 +153,6 @@ struct SimulationDriver {
     simulationRun.checks = invariants.checks
   }
 
-  /// Runs `diagnose`, with `edited` in place of the scenario's cluster file and keys if given.
   func diagnose(_ edited: WantedCluster? = nil) throws -> Diagnosis {
     let spec = edited?.spec ?? rehearsal.spec
     let keys = edited?.keys ?? self.keys.current
@@ -300,7 +296,6 @@ struct SimulationDriver {
     if scenario.faults.faults.isEmpty, scenario.interruption == nil { expectLastCommandSucceeded() }
   }
 
-  /// Runs `destroy`, and runs it again if it was killed.
   mutating func destroy(killedAfter changes: Int?, keepingImage: Bool = false) {
     for limit in [changes, nil] {
       destroy(limit.map { .killAtChange($0) }, keepingImage: keepingImage)
@@ -336,7 +331,6 @@ struct SimulationDriver {
     simulationRun.violation = "convergence: \(last.command) \(last.outcome)"
   }
 
-  /// Runs one command and records its result, unless an invariant has already been violated.
   mutating func run(
     _ command: String, _ act: Invariants.Act, _ interruption: Scenario.Interruption?,
     _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?

@@ -4,9 +4,7 @@ package import ForgePorts
 import ForgeSupport
 
 /// A whole cluster, with its hypervisors, time and faults, simulated deterministically from a seed.
-/// It outlives each run, so a test can call
-/// ``Simulation/run(on:limits:killAtChanges:killAtJob:_:)`` repeatedly to kill, resume or repeat a
-/// run.
+/// It outlives each run, so a test can kill, resume or repeat a run.
 package final class SimulatedCluster: Sendable {
   /// A check after each event, which returns a violation to end the run. It must use only the world
   /// that it receives, and must not call the cluster.
@@ -18,12 +16,10 @@ package final class SimulatedCluster: Sendable {
     offersKVM: true)
 
   package let virtualClock: VirtualClock
-  /// The seed of every random choice in the world.
   package let seed: UInt64
   let timings: SimulationTimings
   private let world: Locked<SimulatedWorld>
 
-  /// Creates a simulated world whose hypervisors are empty.
   package init(
     seed: UInt64, faults: FaultPlan = .none, host: HostFacts = standardHost,
     timings: SimulationTimings = .standard, cache: OutputCache = OutputCache()
@@ -160,7 +156,6 @@ package final class SimulatedCluster: Sendable {
     }
   }
 
-  /// Cuts the node's power without a graceful shutdown.
   package func powerOff(_ node: NodeName) {
     change { world in
       if let disk = world.node(node)?.disk { world.powerOff(disk) }
@@ -190,7 +185,6 @@ package final class SimulatedCluster: Sendable {
     try await sleep(until: virtualClock.now.advanced(by: time))
   }
 
-  /// Sleeps for as long as a transfer of `count` bytes takes, and reports its progress.
   func transfer(
     _ count: Int64, cutInTheMiddle: Bool, progress: @Sendable (Int64) -> Void
   ) async throws(ForgeError) {

@@ -130,7 +130,6 @@ extension SimulatedWorld {
     membershipChanged()
   }
 
-  /// Reboots the node, which breaks its connections and aborts any unfinished work.
   mutating func reboot(_ disk: String) {
     guard machines[disk]?.isUp == true else { return }
     stopGuest(disk)

@@ -13,8 +13,7 @@ package struct SimulatedWorld: Sendable {
   struct Pool: Sendable {
     struct Volume: Sendable {
       var definition: VolumeDefinition
-      /// The content, stored only if it was uploaded from memory, so that guests can read their
-      /// seeds.
+      /// The content, stored only if uploaded from memory, so that guests can read their seeds.
       var content: [UInt8] = []
       /// Whether the node has since written to a copy of this volume on another hypervisor.
       var isOutdated = false
@@ -52,7 +51,6 @@ package struct SimulatedWorld: Sendable {
     }
   }
 
-  /// The domains, indexed by UUID, name, system disk and network interfaces.
   struct Domains: Sendable {
     private var byUUID: [String: Domain] = [:]
     private var names: [String: String] = [:]
@@ -87,7 +85,6 @@ package struct SimulatedWorld: Sendable {
     var values: some Collection<Domain> { byUUID.values }
   }
 
-  /// An event that is scheduled for a future moment.
   struct Alarm: Comparable, Sendable {
     enum Kind: Sendable, Hashable {
       case listens, cloudInitEnds, clockSyncs, shutsDown
@@ -114,7 +111,6 @@ package struct SimulatedWorld: Sendable {
   }
 
   package internal(set) var now = Moment(sinceStart: .zero)
-  /// Every event of the simulation so far.
   package internal(set) var trace: [WorldEvent] = []
   /// The number of changes that dcosforge has made on the hypervisors and nodes. Reads,
   /// connections, leases, and tasks that found nothing to do are not counted.
@@ -220,7 +216,6 @@ package struct SimulatedWorld: Sendable {
 
   // MARK: reading
 
-  /// The nodes whose machines exist, sorted by name.
   package var nodes: [SimulatedNode] {
     machines.values.filter { $0.exists }.sorted { ($0.name, $0.disk) < ($1.name, $1.disk) }
   }
@@ -268,7 +263,6 @@ package struct SimulatedWorld: Sendable {
 
   // MARK: events and scheduling
 
-  /// Records an event, and lets each observer check the resulting world.
   mutating func emit(_ kind: WorldEvent.Kind) {
     let event = WorldEvent(moment: now, kind: kind)
     trace.append(event)
@@ -281,7 +275,6 @@ package struct SimulatedWorld: Sendable {
     }
   }
 
-  /// Records an event that counts as a change, and kills the run if it has reached `killAtChanges`.
   mutating func change(_ kind: WorldEvent.Kind) {
     changes += 1
     emit(kind)
@@ -327,7 +320,6 @@ package struct SimulatedWorld: Sendable {
     agenda.insert(alarm)
   }
 
-  /// Advances virtual time to `moment`, and performs the events that are due, in order.
   mutating func advance(to moment: Moment) {
     while let alarm = agenda.first, alarm.moment <= moment {
       _ = agenda.removeFirst()

@@ -22,9 +22,7 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
     case powerOff(NodeName)
     /// The accidental and permanent loss of these volumes.
     case volumesLost(NodeName, [String])
-    /// A new SSH connection.
     case connected(NodeName)
-    /// A dropped SSH connection.
     case dropped(NodeName)
     case uploaded(NodeName, path: String)
     case taskStarted(NodeName, NodeTask)
@@ -33,9 +31,7 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
     case changed(NodeName, String)
     /// The stop of DC/OS for an upgrade.
     case upgrade(NodeName)
-    /// A change of the installation state.
     case dcos(NodeName, DCOSState)
-    /// A change of the ZooKeeper leader or the serving members.
     case ensemble(leader: NodeName?, serving: [NodeName])
     /// A poll by the node's Exhibitor that saw a change, and the number of members serving.
     case exhibitor(NodeName, serving: Int)

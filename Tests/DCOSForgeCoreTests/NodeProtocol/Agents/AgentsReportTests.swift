@@ -10,8 +10,7 @@ import Testing
   private let follower = Samples.address("10.1.1.49")
   private let agent = Samples.address("10.1.1.13")
 
-  /// Parses a report that was collected from the master at `address`. `master` is the response to
-  /// `GET_MASTER`, and defaults to a successful response from the host that sent the list.
+  /// Parses a report from the master at `address`. `master` is the response to `GET_MASTER`.
   private func read(
     at address: IPv4Address, master: HTTPResult? = nil, slaves: HTTPResult
   ) throws -> AgentsReport {

@@ -141,11 +141,11 @@ import Testing
     #expect(error?.category == .step && error?.subject == "lxzk01")
     #expect(error?.observed.hasPrefix(seen) == true, "\(String(describing: error))")
     #expect(error?.observed.contains("\u{1B}") == false)
-    #expect(throws: ForgeError.self) {
+    expectError(.step, "query to the Mesos master failed") {
       try ServicesReport(result(["summary": reading]), on: node)
     }
     if !reading.text.hasSuffix("}") {
-      #expect(throws: ForgeError.self) {
+      expectError(.step, "query to Marathon failed") {
         try MarathonReport(result(["marathon": reading]), on: node)
       }
     }
@@ -155,7 +155,7 @@ import Testing
     let whole = result(["summary": summary(), "master": summary()]).standardOutput
     for count in stride(from: 0, to: whole.utf8.count - 1, by: 37) {
       let torn = String(decoding: whole.utf8.prefix(count), as: UTF8.self)
-      #expect(throws: ForgeError.self) {
+      expectError(.step, "listing the services was interrupted") {
         try ServicesReport(
           CommandResult(status: .exited(0), standardOutput: torn), on: node)
       }
@@ -177,8 +177,7 @@ import Testing
         == ["No services are registered with the Mesos master at 10.1.1.51."])
   }
 
-  /// A service chooses its own name, so the name must not control the operator's terminal or break
-  /// the table's columns.
+  /// A service chooses its own name, which must not control the terminal or break the columns.
   @Test func serviceTableSanitizesControlCharactersAndHugeNumbers() throws {
     let listing = try services(
       #"{"id":"a","name":"\u001b[31mred\nroot\u202e","hostname":"h\th","active":true,"#

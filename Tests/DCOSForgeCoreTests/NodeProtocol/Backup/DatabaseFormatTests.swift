@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Checks that backup verification accepts the records and pages that real servers write. ZooKeeper
+/// Tests that backup verification accepts the records and pages that real servers write. ZooKeeper
 /// 3.4.14 wrote each type of transaction, failed and empty multis, null data and ACLs. etcd 3.4.23
 /// wrote two levels of branches, overflow pages, free pages and inline buckets.
 @Suite(.limited(.io)) struct DatabaseFormatTests {
@@ -44,8 +44,8 @@ import Testing
     #expect(snapshot.integrity == .intact)
   }
 
-  /// Each argument is a page to zero in a real etcd snapshot. In order, they are a bucket's root,
-  /// an inner branch, a leaf, and a leaf below a branch that overflows.
+  /// The pages of this real snapshot are a bucket's root, an inner branch, a leaf, and a leaf below
+  /// a branch that overflows.
   @Test(arguments: [167, 161, 132, 169]) func zeroedPageInEtcdSnapshotIsReportedAsInvalid(page: Int)
     throws
   {

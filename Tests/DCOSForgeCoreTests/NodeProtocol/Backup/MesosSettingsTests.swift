@@ -2,8 +2,8 @@ import Testing
 
 @testable import ForgeNodeProtocol
 
-/// Tests the Mesos API calls that restore quotas and maintenance schedules. The end-to-end test
-/// `lab/run drill` sends the same calls to real Mesos.
+/// Tests of the Mesos API calls that restore quotas and maintenance schedules. `lab/run drill`
+/// sends the same calls to real Mesos.
 @Suite struct MesosSettingsTests {
   private func settings(quota: String = "", machines: [String] = []) throws -> MesosSettings {
     let ids = machines.map { #"{"hostname":"\#($0)"}"# }.joined(separator: ",")

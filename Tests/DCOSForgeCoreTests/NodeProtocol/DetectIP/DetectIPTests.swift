@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests the checks of an `ip-detect` script's source text and of the results of running it.
+/// Tests of the checks of an `ip-detect` script's text and results.
 @Suite(.limited(.io)) struct DetectIPTests {
   private let planned = Samples.address("10.1.1.49")
 

@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests the parser of the facts that a node reports about itself.
+/// Tests of the parser for the facts that a node reports about itself.
 @Suite(.limited(.cpu)) struct FactsReportTests {
   private let node = Samples.name("lxzk01")
 
@@ -27,7 +27,9 @@ import Testing
   @Test func factsFromANodeAreRejectedIfRequiredLinesAreMissing() throws {
     let clock = ClockRecord(isSynchronised: false, errorMilliseconds: nil, source: "nothing")
     let result = CommandResult(status: .exited(0), standardOutput: ClockRecord.text(clock))
-    #expect(throws: ForgeError.self) { try FactsReport(result, on: node) }
+    expectError(.step, "reading the node's facts returned no valid node record") {
+      try FactsReport(result, on: node)
+    }
     #expect(try ClockRecord(result, on: node) == clock)
   }
 

@@ -69,7 +69,9 @@ import Testing
     #expect(silent.disposition == .retry && silent.observed == "timed out")
     var files = Self.files
     files.removeLast()
-    #expect(throws: ForgeError.self) { try read(files) }
+    expectError(.step, "fetching from the bootstrap node returned no sample record") {
+      try read(files)
+    }
   }
 
   @Test func installerGeneratedForADifferentBootstrapURLIsRejected() throws {

@@ -34,10 +34,10 @@ import Testing
 
   @Test(arguments: ["unchanged", "installed", "joined"])
   func reportedSuccessIsRejectedIfSetupIsUnfinishedOrRoleIsWrong(_ state: String) {
-    #expect(throws: ForgeError.self) {
+    expectError(.step, "dcos_install.sh succeeded, but setup has not finished") {
       try read(.init(state: state, status: 0, dcos: "installing", roles: "master"))
     }
-    #expect(throws: ForgeError.self) {
+    expectError(.step, "dcos_install.sh succeeded, but setup has not finished") {
       try read(.init(state: state, status: 0, roles: "slave"))
     }
   }

@@ -4,7 +4,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests the parser for the output of `journalctl -o json` and `docker logs --timestamps`.
+/// Tests of the parser for `journalctl -o json` and `docker logs --timestamps`.
 @Suite(.limited(.cpu)) struct LogReportTests {
   static let node = Samples.name("lxzk01")
   private static let head = "{\"record\":\"journal\",\"now\":1704067200}\n"

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests the parsers on responses from real Mesos, which `lab/release/record` records.
+/// Tests of the parsers on responses from real Mesos, which `lab/release/record` records.
 @Suite(.limited(.cpu)) struct RecordedAnswerTests {
   private static let versions = ["1.5.3", "1.9.0"]
   private static let url = "http://10.1.1.49:5050/"

@@ -200,8 +200,7 @@ import Testing
     #expect(paths.map(\.check) == ["/var/lib/dcos", "mount of /tmp"])
   }
 
-  /// If the `dcos_install.sh` that a node downloaded differs from the bootstrap node's copy, that
-  /// is an error even if the node ran its preflight checks.
+  /// A node's `dcos_install.sh` must match the bootstrap node's, even if its preflight checks ran.
   @Test func installerChecksumMismatchIsAnError() throws {
     let other = SHA256Sum(hashing: [1])
     let installer = FetchedInstaller(url: Self.url, sum: other.description)
@@ -221,6 +220,6 @@ import Testing
     let torn = CommandResult(
       status: .exited(0),
       standardOutput: output().standardOutput.replacing(NodeReport.end, with: ""))
-    #expect(throws: ForgeError.self) { try read(torn) }
+    expectError(.step, "the preflight was interrupted") { try read(torn) }
   }
 }

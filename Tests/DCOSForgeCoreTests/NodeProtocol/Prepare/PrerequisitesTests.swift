@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests a node's prerequisites for each role and DC/OS version, and the parser of their reports.
+/// Tests of the prerequisites of each role and DC/OS version, and of their reports.
 @Suite(.limited(.cpu)) struct PrerequisitesTests {
   private let node = Samples.name("lxzk01")
 

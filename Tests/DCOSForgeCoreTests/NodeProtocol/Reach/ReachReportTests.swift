@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Tests the check that nodes on different hypervisors can reach each other.
+/// Tests of the check that nodes on different hypervisors can reach each other.
 @Suite(.limited(.io)) struct ReachReportTests {
   private let node = Samples.name("lxb001")
   private let peer = Samples.spec.nodes[1]

@@ -1,28 +1,27 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Tests queries to the masters of a simulated cluster.
+/// Tests of queries to the masters of a simulated cluster.
 @Suite(.limited(.cpu)) struct AskMastersTests {
   private static func masters(_ cluster: SimulatedCluster) -> MasterQueries {
     MasterQueries(
       Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
   }
 
-  /// Runs `body` against a simulated cluster that the closure `after` has modified first. If `up`
-  /// is false, the VMs exist but DC/OS is not installed.
+  /// Runs `body` on a cluster that `after` has changed. Unless `up`, its VMs lack DC/OS.
   private func ask<Answer: Sendable>(
     up: Bool = true, _ after: (SimulatedCluster) -> Void = { _ in },
     _ body: @escaping @Sendable (MasterQueries) async throws -> Answer

@@ -1,19 +1,18 @@
 import ForgePlanning
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Tests attaching to the serial console of a simulated VM.
+/// Tests of attaching to the serial console of a simulated VM.
 @Suite(.limited(.cpu)) struct AttachTests {
-  /// Types `keys` on a node's console, and returns how the session ended and all of its output.
   private func attach(
     _ name: String, typing keys: [String],
     meanwhile: @escaping @Sendable (SimulatedCluster) async throws -> Void = { _ in }

@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEvents
 @testable import ForgeHealth
@@ -9,12 +8,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct ExecuteTests {
   private typealias Outcome = Result<CommandResult.Status, ForgeError>
@@ -36,8 +36,7 @@ import Testing
     #expect(status(Self.failed(.configuration)) == .configuration)
   }
 
-  /// Runs `command` on three simulated agents, and returns the output lines, each node's result and
-  /// the elapsed virtual time. The node named by `off` is powered off first.
+  /// Runs `command` on three simulated agents, after powering off the node `off`.
   private func run(
     _ command: String, atOnce: Int = .max, off: String? = nil
   ) throws -> (lines: [String], results: [Outcome], took: Duration) {
@@ -97,55 +96,5 @@ import Testing
     #expect(record.nodes[0].output == "a\n" && record.nodes[0].errorOutput == "b\n")
     #expect(record.nodes[1].signal == "KILL" && record.nodes[2].fault == "lxb003: is away")
     #expect(try record.prettyJSON().contains(#""schema" : 1"#))
-  }
-}
-
-@Suite(.limited(.cpu)) struct LineBufferTests {
-  private func lines(_ pieces: [String]) -> [String] {
-    var buffer = LineBuffer()
-    var lines = pieces.flatMap { buffer.take(Array($0.utf8)) }
-    if let rest = buffer.end() { lines.append(rest) }
-    return lines.map { String(decoding: $0, as: UTF8.self) }
-  }
-
-  @Test func outputLinesAreReassembledRegardlessOfChunkBoundaries() {
-    let text = "one\n\ntwo\r\nthr\ree\nfour"
-    for size in 1...text.utf8.count {
-      let bytes = Array(text.utf8)
-      let pieces = stride(from: 0, to: bytes.count, by: size).map {
-        String(decoding: bytes[$0..<min($0 + size, bytes.count)], as: UTF8.self)
-      }
-      #expect(lines(pieces) == ["one", "", "two", "thr\ree", "four"])
-    }
-    #expect(lines([]).isEmpty && lines(["x\n"]) == ["x"])
-  }
-
-  @Test func outputLineLongerThan64KiBIsSplitIntoPieces() {
-    let long = String(repeating: "x", count: 3 * LineBuffer.limit + 5)
-    #expect(lines([long, "\n"]).map(\.count) == [65536, 65536, 65536, 5])
-  }
-}
-
-@Suite(.limited(.cpu)) struct CopyTextTests {
-  @Test func argumentWithColonBeforeFirstSlashIsARemotePath() {
-    #expect(CopyPlace("lxb001:/etc/x") == .nodes("lxb001", path: "/etc/x"))
-    #expect(CopyPlace("lxb00[1-3],lxzk01:x:y") == .nodes("lxb00[1-3],lxzk01", path: "x:y"))
-    #expect(CopyPlace("lxb001:~/x") == .nodes("lxb001", path: "x"))
-    #expect(CopyPlace("lxb001:") == .nodes("lxb001", path: ""))
-    #expect(CopyPlace("lxb001:~") == .nodes("lxb001", path: ""))
-    #expect(CopyPlace("lxb001:~//x") == .nodes("lxb001", path: "x"))
-    #expect(CopyPlace("10.1.1.13:5051:/x") == .nodes("10.1.1.13", path: "/x"))
-    #expect(CopyPlace(":x") == .nodes("", path: "x"))
-    for local in ["./a:b", "/a:b", "x", "", "./:x", "a/b:c"] {
-      #expect(CopyPlace(local) == .local(local))
-    }
-  }
-
-  @Test func progressLineShowsPercentageSizeAndNodeCount() {
-    #expect(CopyProgress.line(nodes: 1, done: 0, total: 3 << 20) == "0 %, 0.0 of 3.0 MiB")
-    #expect(
-      CopyProgress.line(nodes: 3, done: 3 << 19, total: 3 << 20)
-        == "50 %, 1.5 of 3.0 MiB on 3 nodes")
-    #expect(CopyProgress.line(nodes: 1, done: 1 << 20, total: 0) == "1.0 MiB")
   }
 }

@@ -1,12 +1,12 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
 
 @Suite(.limited(.cpu)) struct ExportDirectoryTests {
   private let scratch: Scratch

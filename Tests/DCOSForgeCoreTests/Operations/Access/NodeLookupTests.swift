@@ -1,10 +1,10 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
 
 @Suite(.limited(.cpu)) struct NodeLookupTests {
   private func names(_ texts: String..., erasing: Bool = false) async throws -> [String] {
@@ -48,7 +48,9 @@ import Testing
   }
 
   @Test func destructiveCommandRejectsMasterDotMesosBecauseItNamesAllMasters() async {
-    await #expect(throws: ForgeError.self) { try await names("master.mesos:5050", erasing: true) }
+    await expectError(.configuration, "matches every master") {
+      try await names("master.mesos:5050", erasing: true)
+    }
   }
 
   @Test func destructiveCommandRejectsAgentIDThatOnlyAMasterCanResolve() async throws {

@@ -1,7 +1,6 @@
 import ForgeDCOS
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeHealth
@@ -9,14 +8,14 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Tests a healthy cluster in which the scripts that read health and quorum state fail to run on
-/// the nodes.
+/// Tests of a healthy cluster whose nodes fail to run the health and quorum scripts.
 @Suite(.limited(.cpu)) struct FailedScriptTests {
   private static let spec = Samples.spec
   private static let keys = Samples.wanted().keys

@@ -3,22 +3,22 @@ import ForgeNodeProtocol
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct RestoreTests {
   private static let masters = Samples.spec.nodes(.master).map(\.name)
 
-  /// This is a healthy cluster whose ZooKeeper data has changed since the backup.
+  /// A healthy cluster whose ZooKeeper data has changed since the backup.
   private let world: SimulatedWorld
   private var backup: BackupArchive
 
@@ -32,8 +32,7 @@ import Testing
     backup.hasUsers = true
   }
 
-  /// Returns a cluster that aborts the run if ZooKeeper servers with old and with restored data
-  /// ever run at the same time.
+  /// Returns a cluster that aborts if ZooKeeper servers with old and restored data run at once.
   private func cluster(seed: UInt64 = 1, faults: FaultPlan = .none) -> SimulatedCluster {
     let cluster = SimulatedCluster(beginningWith: world, seed: seed, faults: faults)
     cluster.observe { _, world in
@@ -131,8 +130,7 @@ import Testing
     #expect(try foreign.restore(on: cluster, force: true).status == .success)
   }
 
-  /// Adds Mesos listings to the backup that contain the persistent volume `old` on lxb001 and the
-  /// task that runs on lxb002.
+  /// Lists the persistent volume `old` on lxb001 and the task on lxb002 in the backup.
   private mutating func listVolumesAndTasks(of cluster: SimulatedCluster) throws {
     let volume = #"{"name":"disk","disk":{"persistence":{"id":"old"}}}"#
     let agent =
@@ -145,8 +143,7 @@ import Testing
     ]
   }
 
-  /// The restore queries the agents directly, because there is no leading Mesos master when
-  /// ZooKeeper is lost.
+  /// The restore asks the agents directly, because Mesos has no leader when ZooKeeper is lost.
   @Test(arguments: [false, true])
   mutating func restoreRefusesToDestroyAPersistentVolumeNewerThanTheBackupEvenWithForce(
     isMesosDown: Bool

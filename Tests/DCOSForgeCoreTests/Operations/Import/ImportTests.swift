@@ -5,7 +5,6 @@ import Foundation
 import Testing
 
 @testable import DCOSForge
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeConfiguration
 @testable import ForgeEngine
@@ -16,7 +15,6 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
@@ -24,14 +22,15 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Tests `import` and `adopt` on a simulated cluster from whose nodes all traces of dcosforge have
-/// been removed.
+/// Tests of `import` and `adopt` on a simulated cluster without any trace of dcosforge.
 @Suite(.limited(.cpu)) struct ImportTests {
   private let cluster: SimulatedCluster
   private let keys = ClusterKeys(userPublicLine: "", hosts: [:])
 
-  /// In this world, lxb003 is a spare machine without DC/OS.
+  /// A world in which lxb003 is a spare machine without DC/OS.
   private static let world = Result {
     let cluster = SimulatedCluster(seed: 5)
     var wanted = Samples.wanted().adding("bootstrap_url: http://10.1.1.8:8080")
@@ -62,8 +61,7 @@ import Testing
     }.value
   }
 
-  /// Imports the cluster, appends `nodes` to its cluster file, and returns the desired state that
-  /// commands would read from the files.
+  /// Imports the cluster, appends `nodes` to its cluster file, and reads the files back.
   private func wanted(adding nodes: String = "") throws -> WantedCluster {
     let found = try imported()
     let spec = try #require(readClusterFile(found.file.text + nodes).cluster)
@@ -103,8 +101,7 @@ import Testing
     }.value
   }
 
-  /// Changes the DNS search domain on the named nodes without dcosforge, as DC/OS's own upgrade
-  /// script would.
+  /// Changes the nodes' DNS search domain as DC/OS's own upgrade script would.
   private func introduceDrift(
     _ names: [String] = ["lxzk01", "lxzk02", "lxzk03", "lxb001", "lxb002"]
   ) {
@@ -146,7 +143,7 @@ import Testing
     let wanted = try wanted(adding: Self.bootstrap)
     try adopt(wanted.spec)
     introduceDrift(["lxzk02"])
-    #expect(throws: ForgeError.self) { try up(wanted) }
+    expectError(.refused, "was changed outside dcosforge") { try up(wanted) }
     let kinds = Set(try plan(wanted, Request(acceptsRisk: true)).steps.map(\.id.kind))
     #expect(kinds.isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
     #expect(!kinds.contains(.upgradeAgent))
@@ -209,7 +206,7 @@ import Testing
     #expect(error?.description.contains("first") == true)
   }
 
-  @Test func testTasksAreNotLaunchedOnAnImportedClusterUntilItIsAdopted() throws {
+  @Test func trialTasksAreNotLaunchedOnAnImportedClusterUntilItIsAdopted() throws {
     let spec = try wanted().spec
     let keys = keys
     let results = try Simulation.run(on: cluster) { cluster in
@@ -445,7 +442,6 @@ import Testing
     #expect(error?.summary == "has changed since the import" && error?.observed == Self.drift)
   }
 
-  /// Writes the files of an import, and returns its cluster.
   private func writeImport(to scratch: Scratch) throws -> ClusterSpec {
     let files = ImportedFiles(config: scratch.file("dcosforge.yaml"))
     _ = try files.write(try imported(), update: nil, earlier: nil)

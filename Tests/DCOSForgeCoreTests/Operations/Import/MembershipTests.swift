@@ -1,19 +1,17 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
 
-/// Tests which hosts `import` treats as nodes when the inventory, Mesos's lists and the hosts' own
-/// reports disagree.
+/// Tests of which hosts `import` takes as nodes when the inventory, Mesos and the hosts disagree.
 @Suite(.limited(.cpu)) struct MembershipTests {
   private static let balanced =
     "master_discovery: master_http_loadbalancer\nmaster_list: '[\"10.9.9.9\"]'\n"
 
-  /// Returns a host that is listed with `role` and reports `own` as its address. If `own` is nil,
-  /// the host is unreachable.
+  /// Returns a host that reports `own` as its address, or is unreachable if `own` is nil.
   private func host(_ host: String, _ role: NodeRole, own: String?, as actual: NodeRole? = nil)
     throws -> Candidate
   {

@@ -2,28 +2,26 @@ import ForgeLibvirtXML
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Tests `doctor` with a simulated hypervisor and real files.
+/// Tests of `doctor` with a simulated hypervisor and real files.
 @Suite(.limited(.cpu)) struct DoctorTests {
-  /// Describes a workstation and hypervisor on which every check passes until a test changes
-  /// something.
+  /// A workstation and hypervisor on which every check passes until a test changes something.
   struct DoctorEnvironment {
     let scratch: Scratch
     var spec = Samples.spec
     var host = SimulatedCluster.standardHost
     var workstation = Workstation(isClockSynchronised: true)
-    /// This closure adds other objects or faults to the simulated hypervisor.
     var plant: @Sendable (SimulatedCluster) -> Void = { _ in }
 
     init() throws {
@@ -91,7 +89,7 @@ import Testing
     #expect(DoctorText(cluster: "x", checks).script == [])
   }
 
-  /// Pairs a problem in the environment with the only check that must report it.
+  /// A problem in the environment, and the only check that must report it.
   struct Obstacle: Sendable, CustomTestStringConvertible {
     let check: String
     let state: HealthState
@@ -380,8 +378,7 @@ import Testing
     #expect(routes.map(\.network.description) == ["0.0.0.0/0", "10.1.1.0/24"])
   }
 
-  /// `plan` and `up` must report these problems up front instead of failing when they create the
-  /// first VM.
+  /// `plan` and `up` must report these problems up front, not when they create the first VM.
   @Test func planRefusesMissingXorrisoOrImageLargerThanTheDisks() {
     var wanted = Samples.wanted()
     wanted.workstation = Workstation(missingPrograms: [.xorriso])

@@ -1,7 +1,6 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeDCOS
 @testable import ForgeEngine
@@ -13,7 +12,6 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRedaction
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
@@ -21,8 +19,10 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Tests collecting a diagnostic bundle from a simulated cluster and unpacking it.
+/// Tests of collecting a diagnostic bundle from a simulated cluster.
 @Suite(.limited(.cpu)) struct EvidenceTests {
   private static let spec = Samples.spec
 
@@ -30,7 +30,7 @@ import Testing
     Samples.must(try? KeyPair.generate(comment: comment))
   }
 
-  /// These are real keys, so that tests can search the archive for them.
+  /// Real keys, so that tests can search the archive for them.
   private static let pairs = spec.nodes.map { pair("\($0.name)") }
   private static let user = pair("user")
   private static let keys = ClusterKeys(
@@ -79,8 +79,7 @@ import Testing
     try await body(directory)
   }
 
-  /// Unpacks the archive, and returns the contents of its files by their path relative to its
-  /// top-level directory.
+  /// Returns the contents of the archive's files by their path below its top-level directory.
   private func unpacked(_ path: String, _ bundle: EvidenceBundle) async throws -> [String: String] {
     let directory = path + ".unpacked"
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
@@ -155,7 +154,6 @@ import Testing
     #expect(bundle.gaps.map(\.path) == ["nodes/lxb002/"])
   }
 
-  /// Secrets of every kind are placed in a node's journal, in local files and in an error message.
   @Test func diagnosticBundleContainsNoSecrets() async throws {
     let cluster = try Self.up(55)
     let planted = Samples.secrets
@@ -203,8 +201,7 @@ import Testing
     }
   }
 
-  /// This is the control for the test that a diagnostic bundle contains no secrets. It shows that
-  /// the nodes' output contains the secret before redaction.
+  /// The control for `diagnosticBundleContainsNoSecrets`.
   @Test func unredactedNodeOutputContainsTheInjectedSecret() throws {
     let cluster = try Self.up(56)
     cluster.log(Samples.name("lxzk01"), unit: "dcos-marathon.service", "password=hunter2")
@@ -219,8 +216,7 @@ import Testing
     #expect(result.standardOutput.contains("hunter2"))
   }
 
-  /// The nodes choose the names of the files in a diagnostic bundle, so one file must not be able
-  /// to overwrite another.
+  /// The nodes choose the file names, so one file must not be able to overwrite another.
   @Test func bundleFilesWithTheSamePathGetNumberedSuffixes() async throws {
     var bundle = EvidenceBundle(of: "c", at: 0, occasion: "a test", redaction: Self.redaction)
     for (path, text) in [
@@ -266,7 +262,7 @@ import Testing
 
   @Test func writingABundleFailsOnUnwritablePathButReplacesAnExistingFile() async throws {
     let bundle = EvidenceBundle(of: "c", at: 0, occasion: "t", redaction: Redaction())
-    await #expect(throws: ForgeError.self) {
+    await expectError(.configuration, "cannot be written") {
       try await EvidenceArchive.write(bundle, to: "/dev/null/folder/e.tar.gz")
     }
     try await inDirectory { directory in
@@ -287,7 +283,7 @@ import Testing
   @Test func diagnosticBundleIncludesOnlyTheLastRunFromDcosforgesJournal() async throws {
     try await inDirectory { root in
       let directory = try StateDirectory(root: root, cluster: "c")
-      #expect(throws: ForgeError.self) { try directory.lastRun().get() }
+      expectError(.configuration, "no runs recorded yet") { try directory.lastRun().get() }
       try directory.make()
       let journal = try Journal(path: directory.journalPath)
       for cluster in ["first", "second"] {

@@ -2,7 +2,6 @@ import ForgeDCOS
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeHealth
@@ -11,14 +10,14 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRedaction
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests run the commands that read journals on a simulated cluster in which one node floods
-/// its output or hangs.
+/// Tests of the commands that read journals while one node floods its output or hangs.
 @Suite(.limited(.cpu)) struct HostileJournalTests {
   private static let spec = Samples.spec
   private static let keys = Samples.wanted().keys
@@ -26,8 +25,7 @@ import Testing
   private static let flood = String(repeating: "\n", count: ReportText.lineLimit + 1)
   private static let tooMany = "sent more than \(ReportText.lineLimit) lines"
 
-  /// This shell makes the first agent print `text` for the tasks that `answers` selects. If `text`
-  /// is nil, those tasks hang.
+  /// A shell whose first agent prints `text`, or hangs if it is nil, for the tasks in `answers`.
   private struct Shell: RemoteShell {
     let cluster: SimulatedCluster
     let text: String?

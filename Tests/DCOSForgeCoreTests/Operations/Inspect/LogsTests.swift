@@ -1,7 +1,6 @@
 import FoundationEssentials
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEvents
 @testable import ForgeModel
@@ -9,12 +8,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRedaction
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct LogsTests {
   private static let spec = Samples.spec
@@ -102,7 +102,7 @@ import Testing
 
   // MARK: following
 
-  /// Records the entries and notices that `logs --follow` prints.
+  /// The entries and notices that `logs --follow` prints.
   private final class Screen: Sendable {
     private let shown = Locked<[LogEntry]>([])
     private let said = Locked<[String]>([])
@@ -135,8 +135,7 @@ import Testing
     return screen
   }
 
-  /// Logs one line per second on every node, so that any interruption of the stream falls between
-  /// two lines.
+  /// Logs a line per second on every node, so that any interruption falls between two lines.
   private static func write(_ cluster: SimulatedCluster, seconds: Int) async throws {
     for number in 1...seconds {
       for node in members {

@@ -1,7 +1,6 @@
 import FoundationEssentials
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -12,12 +11,13 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct StatusTests {
   private func up(_ seed: UInt64) throws -> SimulatedCluster {
@@ -39,8 +39,6 @@ import Testing
     #expect(lines.last == "dcos-lab is healthy" || lines.last?.hasSuffix(" is healthy") == true)
   }
 
-  /// Health checks follow the version that is installed on the node, not the version in the cluster
-  /// file.
   @Test func statusIsHealthyEvenIfTheClusterFileNamesADCOSVersionOtherThanTheInstalledOne() throws {
     let cluster = try up(38)
     var spec = Samples.spec
@@ -161,7 +159,7 @@ import Testing
       let connections = shell.opened.withLock { $0 }
       #expect(connections.count == 7)
       for connection in connections {
-        await #expect(throws: ForgeError.self) {
+        await expectError(.unreachable, "connection lost") {
           try await connection.run(.shell("true"), timeout: .seconds(5))
         }
       }
@@ -210,8 +208,7 @@ import Testing
     #expect(outcome.value?.observed.contains(word) == true, "\(outcome.value?.observed ?? "")")
   }
 
-  /// One fatal log line is not enough, because a process that started before a repair can still log
-  /// the error once.
+  /// One line is not enough, because a process that started before a repair can still log it once.
   @Test(arguments: [1, 2]) func waitStopsEarlyOnlyWhenAFatalLogLineRepeats(lines: Int) throws {
     let cluster = try up(34)
     let agent = Samples.name("lxb001")

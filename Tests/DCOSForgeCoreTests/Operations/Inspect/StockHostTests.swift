@@ -1,7 +1,6 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeConfiguration
 @testable import ForgeEngine
 @testable import ForgeHealth
@@ -9,17 +8,17 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover hypervisors that use SELinux or AppArmor, and unmodified cloud images.
+/// Tests of hypervisors that use SELinux or AppArmor, and of unmodified cloud images.
 @Suite(.limited(.cpu)) struct StockHostTests {
-  /// The SELinux policy labels the default pool's directory `virt_var_lib_t`, in which virtlogd may
-  /// create files.
+  /// SELinux labels the directory `virt_var_lib_t`, in which virtlogd may create files.
   @Test func defaultPoolIsInADirectoryWhereSELinuxAllowsConsoleLogs() throws {
     let bench = try Bench.installed(until: .machines)
     #expect(

@@ -4,14 +4,13 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests cover how `up` verifies a DC/OS installer that was recovered from a node, before it
-/// uses that installer.
+/// Tests of how `up` verifies a DC/OS installer that was recovered from a node.
 @Suite(.limited(.cpu)) struct InstallerProofTests {
   private var bench: Bench
 

@@ -1,7 +1,6 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeKeys
@@ -10,7 +9,6 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
@@ -18,125 +16,10 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// This fixture is a simulated cluster whose nodes accept the operator's own SSH key as well as the
-/// key in the state directory.
-struct AdoptionBench {
-  let cluster: SimulatedCluster
-  let operatorKey: KeyPair
-  let scratch: Scratch
-  let invariants: Invariants
-  var spec: ClusterSpec
-
-  /// Creates a bootstrap node, three masters and one agent, or all seven sample nodes if `isWhole`
-  /// is true.
-  init(seed: UInt64, isWhole: Bool = false, faults: FaultPlan = .none) throws {
-    cluster = SimulatedCluster(seed: seed, faults: faults)
-    operatorKey = try KeyPair.generate(comment: "operator")
-    scratch = try Scratch()
-    spec = Samples.spec
-    if !isWhole { spec.nodes.removeAll { $0.name.description > "lxb001" && $0.role == .agent } }
-    spec.ssh.authorizedKeys = [operatorKey.publicLine]
-    invariants = Invariants(spec, secret: "PRIVATE KEY")
-    invariants.watch(cluster)
-    invariants.begin(.up(changing: nil))
-  }
-
-  /// Returns the state directory with the given name, creating it if necessary.
-  func stateDirectory(_ name: String) throws -> StateDirectory {
-    try StateDirectory(root: scratch.file(name), cluster: spec.name)
-  }
-
-  func wanted(_ stateDirectory: StateDirectory) throws -> WantedCluster {
-    var wanted = Samples.wanted(spec)
-    wanted.keys = try stateDirectory.keys(for: spec).all
-    return wanted
-  }
-
-  func context(
-    _ identity: KeyPair, isPartial: Bool = false,
-    sink: @escaping @Sendable (Event) -> Void = { _ in }
-  ) -> ForgeContext {
-    ForgeContext(
-      hypervisors: Hypervisors(cluster.hypervisor), shell: cluster.shell(identity: identity),
-      clock: cluster.clock, buildSeed: SimulatedCluster.buildSeed,
-      sink: { event in
-        if !isPartial { invariants.receive(event, on: cluster) }
-        sink(event)
-      }, jitterSeed: cluster.seed)
-  }
-
-  @discardableResult
-  func up(_ stateDirectory: StateDirectory, until stage: Stage = .machines) throws -> RunReport {
-    let wanted = try wanted(stateDirectory)
-    let user = try stateDirectory.keys(for: spec).user
-    return try Simulation.run(on: cluster) { _ in
-      // An `up` that stops before its final health check is marked as partial, so that the
-      // simulation does not expect a healthy cluster from it.
-      try await Workflow(
-        Request(.up(.cluster(until: stage))), wanted,
-        context: context(user, isPartial: stage != .health)
-      )
-      .run()
-    }.value
-  }
-
-  func plan(_ stateDirectory: StateDirectory, until stage: Stage = .machines) throws -> Plan {
-    let wanted = try wanted(stateDirectory)
-    let user = try stateDirectory.keys(for: spec).user
-    return try Simulation.run(on: cluster) { _ in
-      try await Workflow(Request(.up(.cluster(until: stage))), wanted, context: context(user))
-        .plan()
-    }.value
-  }
-
-  func wipe(_ node: String, _ stateDirectory: StateDirectory) throws {
-    let wanted = try wanted(stateDirectory)
-    let keys = try stateDirectory.keys(for: spec)
-    let nodes = spec.nodes.filter { $0.name.description == node }
-    invariants.begin(.wipe([Samples.name(node)]))
-    defer { invariants.begin(.up(changing: nil)) }
-    let report = try Simulation.run(on: cluster) { _ in
-      let request = Request(.wipe(nodes.map(\.name), .machines(of: nodes.map(\.name))), force: true)
-      let delegate = UnattendedDelegate(ring: StoredKeys(stateDirectory, spec), telling: invariants)
-      return try await Workflow(request, wanted, context: context(keys.user)).run(
-        delegate: delegate)
-    }.value
-    #expect(report.status == .success)
-  }
-
-  /// Runs `adopt` once. If `identity` is nil, it logs in with the state directory's key.
-  @discardableResult
-  func adopt(
-    _ stateDirectory: StateDirectory, as identity: KeyPair? = nil, killAtChanges: Int? = nil,
-    sink: @escaping @Sendable (Event) -> Void = { _ in }
-  ) throws -> RunReport {
-    let user = try stateDirectory.keys(for: spec).user
-    return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { _ in
-      let adopt = Adopt(
-        spec, stateDirectory: stateDirectory, context: context(identity ?? user, sink: sink),
-        hasIdentity: identity != nil)
-      return try await adopt.run(try await adopt.prepare())
-    }.value
-  }
-
-  func record(_ node: String) throws -> DomainRecord {
-    let domains = cluster.state.domainRecords(on: "")
-    return try #require(ClusterIdentity(spec).domain(of: Samples.name(node), among: domains)).record
-  }
-
-  func setMetadata(_ node: String, _ change: (inout VMMetadata) -> Void) throws {
-    let record = try record(node)
-    var metadata = try #require(record.metadata)
-    change(&metadata)
-    let changed = metadata
-    _ = try Simulation.run(on: cluster) { cluster in
-      try await cluster.hypervisor.setMetadata(changed, uuid: record.uuid)
-    }
-  }
-}
-
-/// These tests cover `adopt`, which rebuilds a lost state directory from the running cluster.
+/// Tests of `adopt`, which rebuilds a lost state directory from the running cluster.
 @Suite(.limited(.cpu)) struct AdoptTests {
   @Test func adoptRebuildsALostStateDirectory() throws {
     let bench = try AdoptionBench(seed: 301, isWhole: true)
@@ -191,7 +74,7 @@ struct AdoptionBench {
     }
   }
 
-  @Test func adoptSummaryShowsEachNodesWipeCounterAndHostKeyFingerprint() throws {
+  @Test func adoptSummaryShowsEachNodesGenerationAndHostKeyFingerprint() throws {
     let bench = try AdoptionBench(seed: 302)
     try bench.up(try bench.stateDirectory("old"))
     let stateDirectory = try bench.stateDirectory("new")
@@ -229,8 +112,8 @@ struct AdoptionBench {
       #expect(try bench.adopt(stateDirectory).status == .success, "\(file)")
       #expect(bench.cluster.state.changes == changes, "\(file)")
       let after = try stateDirectory.contents()
-      // Only files that existed before are compared, because `adopt` may add an optional wipe
-      // counter file for a node that was never wiped.
+      // Only files that existed before are compared, because `adopt` may add an optional generation
+      // file for a node that was never wiped.
       let others = before.keys.filter { after[$0] != before[$0] }
       #expect(others == [], "\(file)")
       #expect(try !bench.plan(stateDirectory).hasChanges, "\(file)")
@@ -389,8 +272,7 @@ struct AdoptionBench {
     #expect(try bench.adopt(stateDirectory).plan.steps.isEmpty)
   }
 
-  /// A wipe that is pending in the state directory but absent from the VM's metadata was meant for
-  /// another cluster with the same name.
+  /// Such a wipe was meant for another cluster with the same name.
   @Test func adoptCancelsAWipeThatIsPendingInTheStateDirectoryButNotInTheVMMetadata() throws {
     let bench = try AdoptionBench(seed: 314)
     let stateDirectory = try bench.stateDirectory("old")
@@ -424,7 +306,6 @@ extension KeyPair {
 }
 
 extension StateDirectory {
-  /// Returns the contents of every file, keyed by its path relative to the directory.
   fileprivate func contents() throws -> [String: String] {
     var contents: [String: String] = [:]
     for file in try FileManager.default.subpathsOfDirectory(atPath: path) {
@@ -434,109 +315,5 @@ extension StateDirectory {
       contents[file] = text
     }
     return contents
-  }
-}
-
-/// These tests interrupt `adopt` or inject a fault at every point, and check that the next run
-/// finishes the work.
-@Suite(.limited(.cpu)) struct AdoptResumeTests {
-  /// Returns a cluster whose VMs exist, and a new, empty state directory.
-  private func lost(_ seed: UInt64) throws -> (bench: AdoptionBench, stateDirectory: StateDirectory)
-  {
-    let bench = try AdoptionBench(seed: seed)
-    try bench.up(try bench.stateDirectory("old"))
-    return (bench, try bench.stateDirectory("new"))
-  }
-
-  /// Runs `adopt` again with the operator's key, and checks that it succeeds and recovers the VMs'
-  /// host keys.
-  private func expectAdoptionCompletes(
-    _ bench: AdoptionBench, _ stateDirectory: StateDirectory, _ what: String
-  ) throws {
-    let report = try bench.adopt(stateDirectory, as: bench.operatorKey)
-    #expect(report.status == .success, "\(what): \(report.records.compactMap(\.failure))")
-    #expect(try !bench.plan(stateDirectory).hasChanges, "\(what)")
-    let old = try bench.stateDirectory("old").keys(for: bench.spec).all.hosts
-    let keys = try stateDirectory.keys(for: bench.spec)
-    #expect(keys.all.hosts == old, "\(what)")
-    for node in bench.cluster.state.nodes {
-      #expect(node.authorizedKeys.contains(keys.user.publicKey), "\(what): \(node.name)")
-    }
-  }
-
-  @Test func adoptKilledAfterAnyChangeToANodeOrVMIsFinishedByTheNextAdopt() throws {
-    var points = 0
-    var killed = 0
-    while killed == points {
-      points += 1
-      let (bench, stateDirectory) = try lost(320)
-      let end = bench.cluster.state.changes + points
-      do {
-        try bench.adopt(stateDirectory, as: bench.operatorKey, killAtChanges: end)
-      } catch let failure as Simulation.Failure where failure.reason == .killed {
-        killed += 1
-      }
-      try expectAdoptionCompletes(bench, stateDirectory, "kill at change \(points)")
-    }
-    // `adopt` makes two changes on each of the five nodes.
-    #expect(killed == 10)
-  }
-
-  @Test func adoptKilledAtAnyProgressEventIsFinishedByTheNextAdopt() throws {
-    var points = 0
-    var killed = 0
-    while killed == points {
-      points += 1
-      let (bench, stateDirectory) = try lost(321)
-      let count = Locked(0)
-      let point = points
-      do {
-        try bench.adopt(stateDirectory, as: bench.operatorKey) { _ in
-          let number = count.withLock { count in
-            count += 1
-            return count
-          }
-          if number == point { bench.cluster.killRun() }
-        }
-      } catch let failure as Simulation.Failure where failure.reason == .killed {
-        killed += 1
-      }
-      try expectAdoptionCompletes(bench, stateDirectory, "kill at record \(points)")
-    }
-    #expect(killed > 10)
-  }
-
-  @Test(arguments: [false, true]) func adoptCanStillFinishAfterAnyOneHypervisorCallFails(
-    afterEffect: Bool
-  )
-    throws
-  {
-    let (reference, first) = try lost(322)
-    let before = reference.cluster.state.hypervisorCalls
-    try reference.adopt(first, as: reference.operatorKey)
-    let calls = reference.cluster.state.hypervisorCalls - before
-    #expect(calls == 12)
-    for call in TestSize.sample(1...calls) {
-      let (bench, stateDirectory) = try lost(322)
-      let number = bench.cluster.state.hypervisorCalls + call
-      bench.cluster.plant(.hypervisorCall(number, afterEffect: afterEffect))
-      _ = try? bench.adopt(stateDirectory, as: bench.operatorKey)
-      try expectAdoptionCompletes(bench, stateDirectory, "call \(call)")
-    }
-  }
-
-  @Test func adoptReconnectsWhenAnyCommandOrTransferIsDropped() throws {
-    let (reference, first) = try lost(323)
-    let name = Samples.name("lxzk02")
-    let before = try #require(reference.cluster.state.node(name)).commandCount
-    try reference.adopt(first, as: reference.operatorKey)
-    let commands = try #require(reference.cluster.state.node(name)).commandCount - before
-    #expect(commands == 2)
-    for command in 1...commands {
-      let (bench, stateDirectory) = try lost(323)
-      bench.cluster.plant(.connectionDropped(name, atCommand: before + command))
-      #expect(try bench.adopt(stateDirectory, as: bench.operatorKey).status == .success)
-      try expectAdoptionCompletes(bench, stateDirectory, "command \(command)")
-    }
   }
 }

@@ -2,18 +2,18 @@ import ForgeDCOS
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover how `up` applies changed Mesos agent attributes.
+/// Tests of how `up` applies changed Mesos agent attributes.
 @Suite(.limited(.cpu)) struct AttributeTests {
   private let first = Samples.name("lxb001")
 
@@ -37,8 +37,7 @@ import Testing
     try bench.up().status == .success && !bench.plan().hasChanges
   }
 
-  /// Removes every node's record of the Mesos attributes that dcosforge last applied. Nodes created
-  /// by dcosforge 0.1.0 have no such record.
+  /// Removes the record of the applied attributes, which nodes from dcosforge 0.1.0 lack.
   private func removeRecords(_ bench: Bench) {
     bench.cluster.change { world in
       for disk in world.machines.keys { world.machines[disk]?.attributes.files.applied = nil }

@@ -1,18 +1,18 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 extension Request.Action {
-  /// `wipe NAME --rejoin`.
+  /// Returns the action of `wipe NAME --rejoin`.
   static func rejoin(_ names: String...) -> Request.Action {
     .wipe(names.map(Samples.name), .cluster(until: .health))
   }
@@ -25,7 +25,7 @@ extension Bench {
     return bench
   }
 
-  /// Returns the names of the node's disks of its first generation.
+  /// Returns the names of the disks of the node's first generation.
   func oldDisks(of name: String) -> [String] {
     volumes.filter { $0.hasPrefix("\(name)-1-") && $0.hasSuffix(".qcow2") }
   }
@@ -47,7 +47,6 @@ extension Bench {
     }.value
   }
 
-  /// Runs `action`, and kills the run as soon as a step of the given kind finishes.
   func kill(_ action: Request.Action, after kind: StepKind) {
     let events = EventLog { [cluster] event in
       if case .stepFinished(let step, _) = event.kind, step.kind == kind { cluster.killRun() }

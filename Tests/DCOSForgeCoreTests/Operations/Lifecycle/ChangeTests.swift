@@ -1,19 +1,19 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover `up` after edits to the cluster file, and `destroy`.
+/// Tests of `up` after edits to the cluster file, and of `destroy`.
 @Suite(.limited(.cpu)) struct ChangeTests {
   @Test func upRetiresAnAgentRemovedFromTheClusterFileAsItsLastChange() throws {
     var bench = try Bench.installed()
@@ -41,7 +41,7 @@ import Testing
     var bench = try Bench.installed()
     let before = bench.cluster.state.changes
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxzk03") }
-    #expect(throws: ForgeError.self) { try bench.up() }
+    expectError(.refused, "a master node cannot be removed from a live cluster") { try bench.up() }
     #expect(bench.cluster.state.changes == before)
   }
 
@@ -115,7 +115,7 @@ import Testing
     }
     bench.cluster.change { $0.pools[pool.uuid]?.isActive = poolRuns }
     let before = bench.cluster.state.changes
-    #expect(throws: ForgeError.self) { try bench.destroy() }
+    expectError(.refused, "contains volumes not managed by this cluster") { try bench.destroy() }
     #expect(bench.cluster.state.changes == before + (poolRuns ? 0 : 1))
     try bench.destroy(keepingImage: true)
     let left = bench.volumes
@@ -194,7 +194,7 @@ import Testing
     bench.spec.nodes[6] = NodeSpec(
       name: Samples.name("lxb009"), role: .agent, address: bench.spec.nodes[6].address)
     let before = bench.cluster.state.changes
-    #expect(throws: ForgeError.self) { try bench.up() }
+    expectError(.refused, "address is in use by another VM of the cluster") { try bench.up() }
     #expect(bench.cluster.state.changes == before)
   }
 
@@ -210,12 +210,11 @@ import Testing
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success)
   }
 
-  /// A changed SSH user can be applied only by recreating every node. The plan advises wiping the
-  /// masters one at a time.
+  /// A changed SSH user can be applied only by recreating every node.
   @Test func changedSSHUserIsAppliedByWipingNodesOneAtATime() throws {
     var bench = try Bench.installed()
     bench.spec.ssh.user = "centos"
-    #expect(throws: ForgeError.self) { try bench.up() }
+    expectError(.refused, "the VM no longer matches the cluster file") { try bench.up() }
     for node in bench.spec.nodes {
       #expect(try bench.wipe([node.name.description], rejoins: true).status == .success)
     }
@@ -225,17 +224,18 @@ import Testing
     }
   }
 
-  /// If the node could not rejoin the cluster afterward, the wipe must be refused before it
-  /// increments the node's wipe counter (its generation).
-  @Test func refusedWipeDoesNotIncrementTheNodesWipeCounter() throws {
+  /// A node that could not rejoin must be refused before the wipe advances its generation.
+  @Test func refusedWipeDoesNotIncrementTheNodesGeneration() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[6].role = .publicAgent
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxzk03") }
-    #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"], rejoins: true) }
+    expectError(.refused, "a master node cannot be removed from a live cluster") {
+      try bench.wipe(["lxb001"], rejoins: true)
+    }
     #expect(bench.ring.all.hosts[Samples.name("lxb001")]?.generation == 1)
   }
 
-  @Test func wipeIncrementsTheVMsWipeCounterEvenIfTheStateDirectoryHasAnOlderValue() throws {
+  @Test func wipeIncrementsTheVMsGenerationEvenIfTheStateDirectoryHasAnOlderValue() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe(["lxb001"]).status == .success)
     #expect(try bench.wipe(["lxb001"]).status == .success)

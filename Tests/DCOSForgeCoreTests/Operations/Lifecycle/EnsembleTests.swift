@@ -5,19 +5,17 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests cover how the masters' VM metadata records that the ZooKeeper quorum was verified,
-/// and how the guard against losing the quorum uses that record.
+/// Tests of how VM metadata records a verified quorum, and how the quorum guard uses that.
 @Suite(.limited(.cpu)) struct EnsembleTests {
   private static let masters = ["lxzk01", "lxzk02", "lxzk03"]
 
-  /// Returns the masters whose metadata says that the ZooKeeper quorum has not been verified since
-  /// their installation.
+  /// Returns the masters whose quorum has not been verified since their installation.
   private func mastersAwaitingGate(_ bench: Bench) throws -> [String] {
     try Self.masters.filter { try bench.metadata($0).awaitsQuorumVerification }
   }
@@ -32,8 +30,7 @@ import Testing
     #expect(try mastersAwaitingGate(bench) == ["lxzk02"])
   }
 
-  /// A wipe normally refuses to take down a majority of the masters. It is allowed here because
-  /// they never formed a verified ZooKeeper quorum.
+  /// Wiping a majority is allowed here because the masters never formed a verified quorum.
   @Test func twoMastersThatFailedTheFirstInstallCanBeWipedTogether() throws {
     let bench = Bench(
       seed: 82,
@@ -71,8 +68,7 @@ import Testing
     #expect(mastersAwaitingGate == [0, 1, 2, 3])
   }
 
-  /// With two masters off, no ZooKeeper server is serving, and the third master may have data that
-  /// the other two lack.
+  /// No ZooKeeper server is serving, and the third master may have data that the others lack.
   @Test func wipeRefusesTheRemainingMasterWhileTheEnsembleIsDown() throws {
     let bench = try Bench.installed()
     for name in ["lxzk02", "lxzk03"] { bench.cluster.powerOff(Samples.name(name)) }
@@ -81,8 +77,6 @@ import Testing
     #expect(try bench.metadata("lxzk01").generation == 1)
   }
 
-  /// The master reports that its installation is broken, but the other masters have no quorum
-  /// without it.
   @Test func wipeRefusesAMasterNeededForQuorumEvenIfItReportsABrokenInstall() throws {
     let bench = try Bench.installed()
     let disk = try bench.node("lxzk01").disk
@@ -96,8 +90,6 @@ import Testing
     #expect(try bench.node("lxzk01").isUp)
   }
 
-  /// With only one step running at a time, a step that waits for a powered-off master must run
-  /// after the step that starts that master.
   @Test(arguments: [("m1", "m2", 3), ("a1", "m1", 1)])
   func upWithOneStepAtATimeStartsAPoweredOffMasterBeforeWaitingForIt(
     _ name: String, _ off: String, _ masters: Int
@@ -116,8 +108,7 @@ import Testing
     #expect(try bench.metadata(name).generation == 2)
   }
 
-  /// A replaced master belongs to the ZooKeeper ensemble even before the quorum has been verified
-  /// again.
+  /// A replaced master belongs to the ensemble even before the quorum is verified again.
   @Test func quorumGuardStillAppliesWhileAReplacedMasterAwaitsQuorumVerification() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe(["lxzk01"]).status == .success)

@@ -1,7 +1,6 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeHealth
 @testable import ForgeKeys
@@ -9,16 +8,16 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests use a cluster in which one agent and one master run on machines that dcosforge did
-/// not create.
+/// Tests of a cluster with an agent and a master on machines that dcosforge did not create.
 @Suite(.limited(.cpu)) struct ExistingMachineTests {
   private let operatorKey: KeyPair
   private let scratch: Scratch
@@ -145,8 +144,7 @@ import Testing
     #expect(report.elapsed < .seconds(600))
   }
 
-  /// The machine is unreachable at first, so the first plan cannot detect that it was never
-  /// adopted.
+  /// The first plan cannot detect that the unreachable machine was never adopted.
   @Test func upRefusesAnUnadoptedMachineThatBecomesReachableLate() throws {
     let cluster = SimulatedCluster(seed: 14)
     let stateDirectory = try stateDirectory("one")

@@ -1,24 +1,23 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check which safety checks (guards) refuse which commands, by planning every kind of
-/// request in the dangerous situation that each guard protects against.
+/// Tests of which guards refuse which requests, each in the situation that it protects against.
 @Suite(.limited(.cpu)) struct GuardTableTests {
-  /// Returns the safety checks (guards) that must be able to refuse `action`. The switch is
-  /// exhaustive, so a new kind of request does not compile until it is listed here.
+  /// Returns the guards that must be able to refuse `action`. The switch is exhaustive, so a new
+  /// kind of request does not compile until it is listed here.
   private func guards(of action: Request.Action) -> Set<Guard> {
     switch action {
     case .up: [.keys, .lastCopy, .masterQuorum, .agentQuorum]
@@ -60,9 +59,8 @@ import Testing
       + phases.map { .snapshot($0, name: "a") }
   }
 
-  /// Creates the dangerous situation that the safety check `kind` protects against. Returns the
-  /// nodes that the request should name, and a list of phrases. A refusal by this check must
-  /// contain one of those phrases.
+  /// Creates the situation that the guard protects against. Returns the nodes that the request
+  /// should name, and phrases of which the refusal must contain one.
   private func setUpHazard(
     _ kind: Guard, _ cluster: SimulatedCluster, _ wanted: inout WantedCluster
   )

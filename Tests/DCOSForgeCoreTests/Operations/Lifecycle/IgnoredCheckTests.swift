@@ -1,7 +1,6 @@
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -11,14 +10,15 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover the `health.ignore` key of the cluster file.
+/// Tests of the cluster file's `health.ignore` key.
 @Suite(.limited(.cpu)) struct IgnoredCheckTests {
   private static let master = Samples.name("lxzk02")
   private static let finding = "jobs on lxzk02: fail: dcos-metronome.service keeps failing"

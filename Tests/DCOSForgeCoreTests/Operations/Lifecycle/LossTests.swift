@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
@@ -8,19 +7,19 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that no command erases data, powers off a VM or causes a similar loss unless
-/// the operator has agreed to it.
+/// Tests that no command causes a loss, such as erased data, without the operator's consent.
 @Suite(.limited(.cpu)) struct LossTests {
   private static let agent = Samples.name("lxb001")
 
-  /// This cluster has one master and two agents, and each agent has a data disk.
+  /// A cluster of one master and two agents, each agent with a data disk.
   private static var spec: ClusterSpec {
     var spec = Samples.spec
     spec.nodes.removeAll { ["lxzk02", "lxzk03", "lxb003"].contains($0.name.description) }
@@ -45,8 +44,7 @@ import Testing
     try run(bench) { try await KeptDisks($0.spec, context: $1).list().disks }
   }
 
-  /// Returns the error that `body` throws, after checking that it is a refusal and that nothing
-  /// changed.
+  /// Returns the refusal that `body` throws, after checking that nothing changed.
   private func refusal(_ bench: Bench, _ body: () throws -> Void) throws -> ForgeError {
     let changes = bench.cluster.state.changes
     let error = try #require(throws: ForgeError.self, performing: body)
@@ -139,7 +137,6 @@ import Testing
     #expect(try refusal(bench) { try bench.destroy() }.subject == "domain rescue")
   }
 
-  /// The VM's system disk has disappeared, so `up` can only replace the VM.
   @Test func upKeepsTheDataDiskWhenItReplacesAVMWhoseSystemDiskIsLost() throws {
     let bench = try running(7)
     bench.cluster.powerOff(Self.agent)
@@ -176,8 +173,7 @@ import Testing
 
   // MARK: consent
 
-  /// This delegate acts as an operator who confirms every plan. It calls `meanwhile` to change the
-  /// cluster while the prompt is open.
+  /// An operator who confirms every plan, and calls `meanwhile` while the prompt is open.
   private struct Operator: RunDelegate {
     let meanwhile: @Sendable () -> Void
     let questions = Locked(0)

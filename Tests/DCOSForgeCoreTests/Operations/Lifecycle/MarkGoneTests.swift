@@ -1,21 +1,20 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRehearsal
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that an agent that Mesos no longer lists is marked gone with the agent ID that
-/// is recorded in its VM's metadata.
+/// Tests that an agent that Mesos has dropped is marked gone by the ID in its VM's metadata.
 @Suite(.limited(.cpu)) struct MarkGoneTests {
   private let agent = Samples.name("lxb001")
   private let gone = Locked<[NodeName]>([])

@@ -1,7 +1,6 @@
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeHealth
@@ -9,14 +8,14 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover health verdicts and agent drains while Mesos or its schedulers are partly
-/// down.
+/// Tests of health verdicts and drains while Mesos or its schedulers are partly down.
 @Suite(.limited(.cpu)) struct MesosFaultTests {
   private func cluster(_ version: DCOSVersion = DCOSVersion(2, 0, 6)) throws -> Bench {
     var spec = Samples.spec
@@ -90,7 +89,7 @@ import Testing
     #expect(try bench.node("lxb001").disk == disk)
     #expect(try failure(of: report).observed.contains("has not recovered its registry"))
     let wanted = bench.wanted
-    #expect(throws: ForgeError.self) {
+    expectError(.step, "the query failed on every master") {
       try Simulation.run(on: bench.cluster) {
         try await MasterQueries(wanted.spec, keys: wanted.keys, context: $0.context()).nodes()
       }
@@ -147,8 +146,7 @@ import Testing
     #expect(bench.cluster.state.ensemble.drained.isEmpty)
   }
 
-  /// Reactivating an agent that has not reregistered could crash the Mesos leader, so the test
-  /// fails on any reactivation.
+  /// Reactivating an agent that has not reregistered could crash the Mesos leader.
   @Test func agentThatDoesNotReregisterStaysDeactivated() throws {
     let bench = try cluster()
     bench.cluster.plant(.neverRegisters(Samples.name("lxb001")))
@@ -166,8 +164,7 @@ import Testing
     #expect(try failure(of: try upWithDrain(bench)).advice.contains("deactivated"))
   }
 
-  /// The masters run DC/OS 2.0, but the agents still run 1.13 because the first agent's upgrade
-  /// failed.
+  /// The masters run DC/OS 2.0, but the agents run 1.13 because the first one's upgrade failed.
   @Test func wipeSkipsDrainingAnAgentOlderThanDCOS2() throws {
     var bench = try cluster(DCOSVersion(1, 13, 9))
     bench.spec.dcos.version = DCOSVersion(2, 0, 6)

@@ -1,25 +1,24 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests move VMs off a hypervisor with `virsh migrate`, as docs/hosts.md describes.
+/// Tests that move VMs off a hypervisor with `virsh migrate`, as docs/hosts.md describes.
 @Suite(.limited(.cpu)) struct MigrationTests {
   private static let agent = Samples.name("a1")
   private static let identity = ClusterIdentity(Samples.spec)
   private static let volumes = identity.volumes(of: agent, generation: 1)
 
-  /// Returns a running simulated cluster with all VMs on hypervisor hv1 and no storage pool on hv2.
-  /// `nodes[2]` is the agent.
+  /// Returns a cluster with all VMs on hv1 and no pool on hv2. `nodes[2]` is the agent.
   private func running() throws -> Bench {
     var spec = Samples.cluster(masters: 1, agents: 1, publicAgents: 0)
     spec.nodes[2].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]

@@ -1,19 +1,18 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests use a running cluster whose image and installer files are missing from the
-/// workstation.
+/// Tests of a running cluster whose image and installer are missing from the workstation.
 @Suite(.limited(.cpu)) struct MissingFileTests {
   private static let gone = MissingFile(ForgeError(.configuration, "was not found"))
 
@@ -25,8 +24,7 @@ import Testing
     self.bench = bench
   }
 
-  /// Returns the error that the wipe throws, after checking that the wipe changed neither the
-  /// cluster nor the keys.
+  /// Returns the wipe's error, after checking that neither the cluster nor the keys changed.
   private func refusal(wiping name: String, rejoins: Bool, _ bench: Bench) throws -> ForgeError {
     let changes = bench.cluster.state.changes
     let keys = bench.ring.all

@@ -1,17 +1,17 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that a mistaken edit of the cluster file does no damage and can be reverted.
+/// Tests that a mistaken edit of the cluster file does no damage and can be reverted.
 @Suite(.limited(.cpu)) struct MistakenEditTests {
   private static var fiveMasters: ClusterSpec {
     var spec = Samples.spec
@@ -73,8 +73,6 @@ import Testing
     #expect(Planner(wanted, observed: observed).plan().needsConfirmation == asks)
   }
 
-  /// The test starts as if a wipe had created a new VM for the node, and someone had then deleted
-  /// that VM and its disks.
   @Test func adoptReturnsANodeWhoseReplacementVMWasDeletedToItsPreviousDisks() throws {
     let bench = try AdoptionBench(seed: 3)
     let agent = Samples.name("lxb001")

@@ -3,19 +3,18 @@ import ForgePorts
 import ForgeRedaction
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests operate on a cluster with different keys, with a different cluster file, or before
-/// it is installed.
+/// Tests of commands with other keys, with another cluster file, or before the installation.
 @Suite(.limited(.cpu)) struct OwnershipTests {
   private func bench(until stage: Stage = .machines) throws -> Bench {
     try Bench.installed(until: stage)

@@ -1,18 +1,17 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover prepared disk images (prepared layers), which already contain DC/OS's
-/// prerequisites. Such an image is built by `wipe`, or by an `up` that can set up only a few nodes
-/// at a time. Every VM created later uses it as a backing volume.
+/// Tests of prepared layers, which `wipe` builds, as does an `up` that can set up only a few nodes
+/// at a time.
 @Suite(.limited(.cpu)) struct PreparedLayerTests {
   private static let agent = Samples.name("lxb001")
 
@@ -20,7 +19,6 @@ import Testing
     bench.volumes.filter(PreparedLayer.owns)
   }
 
-  /// Returns the name of the backing volume of the node's system disk.
   private func backingVolume(_ bench: Bench, _ name: String) throws -> String? {
     let node = try #require(bench.spec.nodes.first { $0.name == Samples.name(name) })
     let disk = Blueprint(bench.wanted).diskVolume(node).name
@@ -34,7 +32,7 @@ import Testing
 
   // MARK: layer names
 
-  @Test func preparedDiskImageNameChangesWithItsContentsButNotWithNodeIdentity() throws {
+  @Test func preparedLayerNameChangesWithItsContentsButNotWithNodeIdentity() throws {
     let wanted = Samples.wanted()
     let nodes = wanted.spec.nodes
     func key(_ wanted: WantedCluster, _ index: Int = 4) -> String {
@@ -59,8 +57,7 @@ import Testing
       keys.append(key(other))
     }
     #expect(Set(keys).count == changes.count + 1)
-    // A node's address and wipe counter (`generation`) do not affect the name of its
-    // prepared disk image.
+    // A node's address and generation do not affect the name of its prepared layer.
     var same = wanted
     same.spec.nodes[4].address = Samples.address("10.1.1.77")
     same.keys.hosts[Self.agent]?.generation = 7
@@ -72,7 +69,7 @@ import Testing
     ("prepared-0123456789abcdef", false), ("prepared-1.qcow2", false),
     ("prepared-0123456789abcdeg.qcow2", false), ("0123456789abcdef.qcow2", false),
   ])
-  func preparedDiskImagesAreDistinguishedFromOtherVolumesByName(_ name: String, _ isLayer: Bool) {
+  func preparedLayersAreDistinguishedFromOtherVolumesByName(_ name: String, _ isLayer: Bool) {
     #expect(PreparedLayer.owns(name) == isLayer)
   }
 
@@ -94,7 +91,7 @@ import Testing
       .filter { $0.kind == .preparedLayer }
   }
 
-  @Test func wipePlansToBuildEachMissingOrIncompletePreparedDiskImageOnce() {
+  @Test func wipePlansToBuildEachMissingOrIncompletePreparedLayerOnce() {
     let blueprint = Blueprint(Samples.wanted())
     let layer = blueprint.layer(blueprint.wanted.spec.nodes[4])
     let first = StepID(.preparedLayer, Self.agent)
@@ -108,9 +105,8 @@ import Testing
     }
   }
 
-  /// The VM that began to build the prepared disk image may still be running on the disk that a
-  /// new build would recreate.
-  @Test func preparedDiskImageIsNotBuiltWhileAnotherVMsBuildOfItIsUnfinished() {
+  /// The VM that began the layer may still run on the disk that a new build would recreate.
+  @Test func preparedLayerIsNotBuiltWhileAnotherVMsBuildOfItIsUnfinished() {
     for (node, steps) in [(6, []), (4, [StepID(.preparedLayer, Self.agent)])] {
       #expect(
         plan(wiping: ["lxb001"]) { observed in
@@ -119,14 +115,14 @@ import Testing
     }
   }
 
-  @Test func upBuildsNoPreparedDiskImageWhenTheDCOSInstallerIsSmall() {
+  @Test func upBuildsNoPreparedLayerWhenTheDCOSInstallerIsSmall() {
     let planner = Planner(Samples.wanted(), observed: Samples.empty)
     #expect(!planner.plan().steps.contains { $0.id.kind == .preparedLayer })
   }
 
   // MARK: simulated runs
 
-  @Test func secondWipeReusesThePreparedDiskImageThatTheFirstWipeBuilt() throws {
+  @Test func secondWipeReusesThePreparedLayerThatTheFirstWipeBuilt() throws {
     let bench = try Bench.installed()
     #expect(layers(bench) == [])
     #expect(try bench.wipe(["lxb001"]).status == .success)
@@ -146,9 +142,7 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// The test compares the simulated durations of a wipe without a prepared disk image, a wipe
-  /// that builds the image, and a wipe that reuses it.
-  @Test func wipeIsFasterOnceThePreparedDiskImageExists() throws {
+  @Test func wipeIsFasterOnceThePreparedLayerExists() throws {
     var bench = try Bench.installed()
     bench.usesLayer = false
     func prepared(_ report: RunReport) throws -> Duration {
@@ -167,15 +161,14 @@ import Testing
     #expect(making.elapsed > with.elapsed)
   }
 
-  /// Emulated VMs are set up only a few at a time, so sharing one disk image with DC/OS's
-  /// prerequisites preinstalled makes them all ready sooner.
-  @Test func upBuildsAPreparedDiskImageAndIsFasterWhenFewNodesCanBeSetUpAtOnce() throws {
+  /// Emulated VMs are set up only a few at a time, so a shared layer makes them all ready sooner.
+  @Test func upBuildsAPreparedLayerAndIsFasterWhenFewNodesCanBeSetUpAtOnce() throws {
     var spec = Samples.spec
     spec.parallel.preparations = 2
     var times: [Bool: Duration] = [:]
     // Times are summed over several seeds to even out chance. A simulated VM's speed is derived
-    // from its disk's name, and a prepared disk image's name changes with the inputs from which
-    // it is built.
+    // from its disk's name, and a prepared layer's name changes with the inputs from which it is
+    // built.
     for (seed, usesLayer) in TestSize.every(5, of: 211...230).flatMap({ [($0, false), ($0, true)] })
     {
       var bench = Bench(seed: UInt64(seed), spec: spec)
@@ -195,7 +188,7 @@ import Testing
     #expect(with < without * 0.95, "\(with / without)")
   }
 
-  @Test func wipeUsesTheBaseImageWhenPreparedDiskImagesAreDisabled() throws {
+  @Test func wipeUsesTheBaseImageWhenPreparedLayersAreDisabled() throws {
     var bench = try Bench.installed()
     try #require(try bench.wipe(["lxb001"]).status == .success)
     bench.usesLayer = false
@@ -203,9 +196,8 @@ import Testing
     #expect(try backingVolume(bench, "lxb002") == Blueprint(bench.wanted).baseVolume.name)
   }
 
-  /// The prepared disk image must not be built again, because other disks may already use it as
-  /// their backing volume.
-  @Test func preparedDiskImageThatAnotherRunBuiltAfterPlanningIsNotBuiltAgain() throws {
+  /// Other disks may already use the layer as their backing volume.
+  @Test func preparedLayerThatAnotherRunBuiltAfterPlanningIsNotBuiltAgain() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted
     let ring = bench.ring
@@ -227,7 +219,7 @@ import Testing
     #expect(try backingVolume(bench, "lxb001") == there && backingVolume(bench, "lxb002") == there)
   }
 
-  @Test func upCreatesANewAgentFromAnExistingPreparedDiskImage() throws {
+  @Test func upCreatesANewAgentFromAnExistingPreparedLayer() throws {
     var spec = Samples.spec
     let last = spec.nodes.removeLast()
     var bench = try Bench.installed(spec)
@@ -237,7 +229,7 @@ import Testing
     #expect(try backingVolume(bench, "lxb003") == layers(bench).first)
   }
 
-  @Test func wipingAllNodesBuildsOnePreparedDiskImagePerKindOfNode() throws {
+  @Test func wipingAllNodesBuildsOnePreparedLayerPerKindOfNode() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe([], rejoins: true).status == .success)
     #expect(layers(bench).count == 4)
@@ -245,7 +237,7 @@ import Testing
     #expect(layers(bench).count == 4 && bench.volumes.count == 5)
   }
 
-  @Test func failedBuildOfAPreparedDiskImageIsReportedAndTheNodeUsesTheBaseImage() throws {
+  @Test func failedBuildOfAPreparedLayerIsReportedAndTheNodeUsesTheBaseImage() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.prerequisiteFails(Self.agent, times: nil))
     let report = try bench.wipe(["lxb001"])
@@ -259,7 +251,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func buildingAPreparedDiskImageTimesOutIfTheVMNeverPowersOff() throws {
+  @Test func buildingAPreparedLayerTimesOutIfTheVMNeverPowersOff() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.neverPowersOff(Self.agent))
     let report = try bench.wipe(["lxb001"])
@@ -269,7 +261,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func fullDiskLeavesNoIncompletePreparedDiskImageBehind() throws {
+  @Test func fullDiskLeavesNoIncompletePreparedLayerBehind() throws {
     let bench = try Bench.installed()
     // The disk fills up at the third volume that the wipe creates, because the first two are copies
     // of the old VM's metadata.
@@ -281,8 +273,7 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// A temporary VM that only builds a prepared disk image must never be mistaken for the
-  /// node's real VM.
+  /// A VM that only builds a layer must never be mistaken for the node's real VM.
   @Test func vmLeftFromAnUnfinishedDiskImageBuildIsReportedByRepairAndFixedByUp() throws {
     let bench = try Bench.installed()
     var metadata = try bench.metadata("lxb001")

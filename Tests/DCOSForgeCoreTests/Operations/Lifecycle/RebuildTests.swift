@@ -1,19 +1,19 @@
 import ForgeNodeProtocol
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover recovery after a majority of the masters lose their disks. The simulation
-/// aborts any run in which masters without data could outvote a surviving master.
+/// Tests of recovery after a majority of the masters lose their disks. The simulation aborts any
+/// run in which masters without data could outvote a surviving master.
 @Suite(.limited(.cpu)) struct RebuildTests {
   private let survivor = Samples.name("m3")
 
@@ -62,7 +62,9 @@ import Testing
     ]
     let remedy = keepingDomain ? Remedy.replaceMissingDisks : .repair
     for refusal in refusals { #expect(refusal?.next.last?.command == remedy.command) }
-    if keepingDomain { #expect(throws: ForgeError.self) { try repair(bench) } }
+    if keepingDomain {
+      expectError(.refused, "a majority of the masters have lost their data") { try repair(bench) }
+    }
     let report = try repair(bench, replacing: keepingDomain)
     try report.check()
     #expect(report.plan.needsConfirmation)

@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeLibvirtXML
@@ -8,15 +7,15 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover `wipe --keep-data-disks`. Agents lxb001 and lxb002 have a data disk, and
-/// lxb003 has none.
+/// Tests of `wipe --keep-data-disks`. lxb001 and lxb002 have a data disk, and lxb003 has none.
 @Suite(.limited(.cpu)) struct ReimageTests {
   private let bench: Bench
   private let delegate = UnattendedDelegate()
@@ -47,8 +46,7 @@ import Testing
     }.value?.status
   }
 
-  /// Starts replacing the system disk of agent lxb001, and kills that command once the old disk is
-  /// gone.
+  /// Starts replacing lxb001's system disk, and kills the run once the old disk is gone.
   private func interrupt() throws {
     let wanted = bench.wanted
     let request = Request(.reimage([first]))
@@ -140,7 +138,7 @@ import Testing
   @Test func systemDiskReplacementCanAddOrGrowDataDisksButNotRemoveThem() throws {
     var edited = bench
     edited.spec.nodes[4].size.dataDisks[0].mount = "/var/lib/docker"
-    #expect(throws: ForgeError.self) { try reimage(on: edited) }
+    expectError(.refused, "cannot be reimaged with its data disks") { try reimage(on: edited) }
     edited.spec.nodes[4].size.dataDisks.append(
       DataDisk(mount: "/dcos/volume0", size: .gibibytes(3)))
     #expect(try edited.plan().refusals.first?.next.contains(.reimage("lxb001")) == true)
@@ -149,7 +147,7 @@ import Testing
   }
 
   @Test func wipeKeepingDataDisksRefusesMastersAndAgentsWithAnUnfinishedWipe() throws {
-    #expect(throws: ForgeError.self) { try reimage(["lxzk01"]) }
+    expectError(.refused, "only agents can keep their data disks") { try reimage(["lxzk01"]) }
     bench.commitWipe(first)
     let error = try #require(throws: ForgeError.self) { try reimage() }
     #expect(error.observed == "an earlier wipe is unfinished" && erased.isEmpty)

@@ -1,16 +1,15 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// In these tests, libvirt has lost all its definitions, but the storage pool's directory is
-/// intact.
+/// Tests in which libvirt has lost all its definitions, but the pool's directory is intact.
 @Suite(.limited(.cpu)) struct ReinstalledHostTests {
   private static let identity = ClusterIdentity(Samples.spec)
   private static let oldDefault = "/var/lib/libvirt/images/dcosforge-dcos_gsi"

@@ -1,20 +1,20 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that no node is erased or stopped unless it can rejoin the cluster afterward.
+/// Tests that no node is erased or stopped unless it can rejoin the cluster.
 @Suite(.limited(.cpu)) struct RejoinGuardTests {
   private static let agent = Samples.name("lxb001")
   private static let erasures: [Request.Action] = [
@@ -145,8 +145,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  /// Returns a cluster whose only master VM is the first. The other masters are existing machines,
-  /// which have no VM metadata.
+  /// Returns a cluster in which all masters but the first are existing machines, without metadata.
   private func amongExistingMachines(_ faults: FaultPlan = .none) -> Bench {
     var spec = Samples.spec
     spec.network.mode = .bridge

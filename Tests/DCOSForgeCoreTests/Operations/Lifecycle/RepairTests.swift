@@ -1,17 +1,17 @@
 import ForgeDCOS
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct RepairTests {
   private func problems(_ bench: Bench) throws -> [Problem] {
@@ -260,8 +260,7 @@ import Testing
     #expect(try bench.metadata("lxb001").generation == 1)
   }
 
-  /// A master that never finished its setup does not serve, so reinstalling it takes nothing from
-  /// the ZooKeeper ensemble.
+  /// A master that never finished its setup does not serve, so the ensemble loses nothing.
   @Test func repairFixesAPartiallyInstalledMasterAndAStoppedMasterInOneRun() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.installBreaks(Samples.name("lxzk02")))
@@ -284,7 +283,7 @@ import Testing
     let found = try problems(bench)
     #expect(found.map(\.kind) == [.foreignObject])
     #expect(found.first?.resolution == .byHand)
-    #expect(throws: ForgeError.self) { try repair(bench) }
+    expectError(.refused, "manual repair required") { try repair(bench) }
   }
 
   @Test func repairPlansARestartOfAnUnreachableVMThatHasTheWrongIPAddress() throws {
@@ -365,8 +364,7 @@ import Testing
 }
 
 extension SimulatedWorld {
-  /// Behaves like `virsh net-destroy`: running guests stay detached from the bridge after the
-  /// network restarts.
+  /// Acts like `virsh net-destroy`, whose running guests stay detached after the network restarts.
   fileprivate mutating func stopNetwork(uuid: String) {
     networks[uuid]?.isActive = false
     for vm in domains.values.map(\.record) where vm.state.isOn {

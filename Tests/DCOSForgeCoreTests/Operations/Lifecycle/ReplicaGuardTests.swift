@@ -1,7 +1,6 @@
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -9,15 +8,16 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests check that the safety check before a master is stopped or wiped queries the Mesos
-/// log, CockroachDB and etcd, even if their health checks are ignored.
+/// Tests that the guard before a master's stop or wipe queries the Mesos log, CockroachDB and etcd,
+/// even if their health checks are ignored.
 @Suite(.limited(.cpu)) struct ReplicaGuardTests {
   private static let spec: ClusterSpec = {
     var spec = Samples.spec
@@ -68,8 +68,7 @@ import Testing
     #expect(try bench.metadata("lxzk01").generation == 1)
   }
 
-  /// Only one master is a VM, and machines that dcosforge did not create have no VM metadata. That
-  /// VM's metadata alone therefore looks like that of a first installation.
+  /// Existing machines have no VM metadata, so the one VM's looks like a first installation.
   @Test(arguments: [false, true])
   func wipeOfTheOnlyMasterVMIsRefusedIfItEndangersAQuorumWithPreexistingMachines(isCommitted: Bool)
     throws
@@ -107,7 +106,7 @@ import Testing
 
   @Test func whenEtcdHasNoQuorumAMasterCanBeStoppedButNotWiped() throws {
     for master in ["lxzk01", "lxzk02"] { stop("etcd", on: master) }
-    #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
+    expectError(.refused, "this would leave etcd without a majority") { try bench.wipe(["lxzk01"]) }
     #expect(try bench.power(.stop, ["lxzk01"]).status == .success)
   }
 

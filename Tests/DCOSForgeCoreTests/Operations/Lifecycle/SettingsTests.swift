@@ -4,18 +4,18 @@ import ForgeLibvirtXML
 import ForgeNodeProtocol
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests change the authorized SSH keys and the DNS resolvers of a running cluster.
+/// Tests that change the authorized SSH keys and DNS resolvers of a running cluster.
 @Suite(.limited(.cpu)) struct SettingsTests {
   private let own = Self.key(200, "own")
   private let alice = Self.key(201, "alice")
@@ -28,8 +28,7 @@ import Testing
 
   private func label(_ line: String) -> String { AuthorizedKey(line)?.label ?? "none" }
 
-  /// Returns a simulated cluster whose nodes accept Alice's SSH key, although its cluster file
-  /// lists only Bob's key.
+  /// Returns a cluster whose nodes accept Alice's key, although its file lists only Bob's.
   private func bench(then: (inout Bench) throws -> Void = { _ in }) throws -> Bench {
     var spec = Samples.spec
     spec.ssh.authorizedKeys = [alice]
@@ -174,7 +173,7 @@ import Testing
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
 
-  @Test func agentWipedAfterAKeyIsRevokedDoesNotGetTheKeyBackFromItsBackingImage() throws {
+  @Test func agentWipedAfterAKeyIsRevokedDoesNotGetTheKeyBackFromItsPreparedLayer() throws {
     let bench = try bench { _ = try $0.wipe(["lxb001"], rejoins: true) }
     try bench.up()
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success && stale(bench) == nil)

@@ -1,7 +1,6 @@
 import ForgePorts
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeHealth
@@ -9,19 +8,19 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests use a cluster that spans three hypervisors.
+/// Tests of a cluster that spans three hypervisors.
 @Suite(.limited(.cpu)) struct SeveralHypervisorsTests {
   private func up(_ wanted: WantedCluster, on cluster: SimulatedCluster) async throws -> RunReport {
     try await Workflow(Request(), wanted, context: cluster.context(of: wanted.spec)).run()
   }
 
-  /// Returns the hypervisor of each node's VM.
   private func hypervisorsByNode(_ cluster: SimulatedCluster) -> [NodeName: String] {
     let records = cluster.state.domains.values.map(\.record)
     let pairs = records.compactMap { record in record.metadata.map { ($0.node, record.hypervisor) }
@@ -105,7 +104,9 @@ import Testing
     let changes = cluster.state.changes
     cluster.plant(.hypervisorSilent("hv2"))
     let health = try Simulation.run(on: cluster) { cluster in
-      await #expect(throws: ForgeError.self) { _ = try await up(wanted, on: cluster) }
+      await expectError(.hypervisor, "cannot connect to libvirt") {
+        _ = try await up(wanted, on: cluster)
+      }
       let context = cluster.context(of: wanted.spec)
       return await Status(wanted.spec, keys: wanted.keys, context: context).read()
     }.value

@@ -5,14 +5,14 @@ import Testing
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests cover the operator's own scripts, and how script and certificate files are read.
+/// Tests of the operator's own scripts, and of how script and certificate files are read.
 @Suite(.limited(.cpu)) struct SiteTests {
   private func bench(_ texts: [String: String]) -> Bench {
     var bench = Bench(seed: 1)
@@ -109,8 +109,7 @@ import Testing
     #expect(try read([0xFF, 0xFE, 0x61, 0]).script == "the script is saved as UTF-16")
   }
 
-  /// Returns the errors and warnings for a file that contains `bytes`. The file is read as a
-  /// certificate unless `isScript` is true.
+  /// Returns the findings for `bytes`, which are read as a certificate unless `isScript`.
   private func findings(_ bytes: [UInt8], isScript: Bool = false, at now: Int64 = 0) throws
     -> String
   {

@@ -2,16 +2,16 @@ import ForgeEvents
 import ForgeHealth
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct SnapshotTests {
   private func on<Value: Sendable>(
@@ -24,8 +24,7 @@ import Testing
     }.value
   }
 
-  /// Waits for the cluster to become healthy, as the `snapshot` command does, and returns whether
-  /// it did.
+  /// Returns whether the cluster becomes healthy during a wait like that of `snapshot`.
   private func isHealthy(_ bench: Bench) throws -> Bool {
     let wanted = bench.wanted
     return try Simulation.run(on: bench.cluster) { cluster in
@@ -145,10 +144,20 @@ import Testing
     try bench.up().check()
   }
 
-  /// Wherever the restore is killed, `up` must never start a mixture of restored and unrestored
-  /// VMs.
+  /// `up` must never start a mixture of restored and unrestored VMs.
   @Test(arguments: TestSize.every(2, of: [1, 5, 9, 14, 17, 20, 23]))
   func killedRestoreBlocksOtherCommandsUntilItIsRepeated(_ changes: Int) throws {
+    let bench = try restoreKilled(after: changes)
+    let refusals = try bench.plan().refusals
+    #expect(refusals.count == awaitingRestore(bench).count)
+    #expect(refusals.allSatisfy { $0.advice.contains("snapshot restore old") })
+    try on(bench) { try await $0.restore("old") }
+    try bench.up()
+    #expect(try isHealthy(bench))
+    #expect(try generations(bench) == Array(repeating: 1, count: bench.spec.nodes.count))
+  }
+
+  private func restoreKilled(after changes: Int) throws -> Bench {
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
@@ -158,34 +167,32 @@ import Testing
     _ = try? Simulation.run(on: bench.cluster, killAtChanges: limit) { cluster in
       try await Snapshots(spec, keys: keys, context: cluster.context()).restore("old")
     }
-    let awaiting = {
-      bench.cluster.state.domainRecords(on: "").compactMap(\.metadata)
-        .filter { $0.pendingSnapshotRestore == "old" }
+    return bench
+  }
+
+  private func awaitingRestore(_ bench: Bench) -> [VMMetadata] {
+    bench.cluster.state.domainRecords(on: "").compactMap(\.metadata)
+      .filter { $0.pendingSnapshotRestore == "old" }
+  }
+
+  /// A snapshot would save a mixture of restored and unrestored VMs, and after a wipe the restore
+  /// could never be finished.
+  @Test func anUnfinishedRestoreRefusesSnapshotsAndWipesAndSurvivesAFailedRepetition() throws {
+    let bench = try restoreKilled(after: 14)
+    let left = awaitingRestore(bench)
+    try #require(!left.isEmpty)
+    expectError(.refused, "a restore was interrupted") {
+      try on(bench) { try await $0.create("new") }
     }
-    let left = awaiting()
-    let plan = try bench.plan()
-    #expect(plan.refusals.count == left.count)
-    #expect(plan.refusals.allSatisfy { $0.advice.contains("snapshot restore old") })
-    if !left.isEmpty {
-      // Creating a snapshot is refused, because it would save the mixture of restored and
-      // unrestored VMs and then start them.
-      #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
-      // A wipe is refused while a snapshot restore is unfinished, because the restore could then
-      // never be finished.
-      #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
-      // A repeated restore that fails before it changes a disk must leave the VMs marked as
-      // awaiting the earlier, unfinished restore.
-      let calls = bench.cluster.state.hypervisorCalls
-      _ = try on(bench) { try await $0.list() }
-      let marking = 2 * bench.cluster.state.hypervisorCalls - calls + 4
-      bench.cluster.plant(.hypervisorCall(marking, afterEffect: false))
-      #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
-      #expect(awaiting() == left)
+    expectError(.refused, "a snapshot restore was interrupted") { try bench.wipe(["lxb001"]) }
+    let calls = bench.cluster.state.hypervisorCalls
+    _ = try on(bench) { try await $0.list() }
+    let marking = 2 * bench.cluster.state.hypervisorCalls - calls + 4
+    bench.cluster.plant(.hypervisorCall(marking, afterEffect: false))
+    expectError(.hypervisor, "lost the connection to libvirt") {
       try on(bench) { try await $0.restore("old") }
     }
-    try bench.up()
-    #expect(try isHealthy(bench))
-    #expect(try generations(bench) == Array(repeating: 1, count: spec.nodes.count))
+    #expect(awaitingRestore(bench) == left)
   }
 
   @Test(arguments: [true, false]) func failedRestoreCanBeAbandonedByDeletingTheSnapshot(
@@ -257,7 +264,9 @@ import Testing
     let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
     #expect(error?.summary.hasPrefix("is being wiped") == true)
     bench.spec.nodes[6].name = Samples.name("lxb009")
-    #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
+    expectError(.refused, "has no VM that has completed its first boot") {
+      try on(bench) { try await $0.create("new") }
+    }
     #expect(bench.cluster.state.changes == changes)
   }
 

@@ -1,18 +1,17 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover staging, which unpacks DC/OS's packages before the installation, either on a
-/// node or in a backing image that nodes share.
+/// Tests of staging, which unpacks DC/OS's packages in advance on a node or in a prepared layer.
 @Suite(.limited(.cpu)) struct StagingTests {
   private static let agent = Samples.name("lxb001")
 
@@ -163,9 +162,9 @@ import Testing
     #expect(Set(first).isDisjoint(with: layers(bench)))
   }
 
-  /// The hypervisors build their images one after another because they may share the pool's
-  /// directory, and because the masters probe one agent on each hypervisor.
-  @Test func hypervisorsBuildPreparedDiskImagesInTurnAndOnlyIfNodeSetupParallelismIsLow() {
+  /// The hypervisors build their layers in turn because they may share the pool's directory, and
+  /// because the masters probe one agent on each hypervisor.
+  @Test func hypervisorsBuildPreparedLayersInTurnAndOnlyIfNodeSetupParallelismIsLow() {
     var wanted = Samples.wanted(Samples.spec(on: 2)).withInstaller(size: 900_000_000)
     func builds() -> [PlannedStep] {
       Planner(wanted, observed: Samples.empty(on: 2)).plan().steps.filter {

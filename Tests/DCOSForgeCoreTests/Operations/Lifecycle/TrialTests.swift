@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -8,12 +7,13 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct TrialTests {
   private var bench = Bench(seed: 75)
@@ -43,7 +43,7 @@ import Testing
     }.value
   }
 
-  @Test func testTaskRunsOnlyOnNewOrReinstalledAgents() throws {
+  @Test func trialTaskRunsOnlyOnNewOrReinstalledAgents() throws {
     let record = try trial(in: bench.up())
     #expect(record.outcome == .unchanged("passed on 3 of 3 agents"))
     #expect(record.ended - record.started < .seconds(15))
@@ -60,14 +60,14 @@ import Testing
     #expect(apps.isEmpty)
   }
 
-  @Test func upRunsATestTaskOnEveryAgentOfAClusterWith101Agents() throws {
+  @Test func upRunsATrialTaskOnEveryAgentOfAClusterWith101Agents() throws {
     var host = Samples.host
     host.freeMemory = .gibibytes(16_000)
     let large = Bench(SimulatedCluster(seed: 75, host: host), spec: Samples.cluster(of: 107))
     #expect(try trial(in: large.up()).outcome == .unchanged("passed on 101 of 101 agents"))
   }
 
-  @Test func nextUpRepeatsTheTestTaskOnlyOnTheAgentWhereItFailed() throws {
+  @Test func nextUpRepeatsTheTrialTaskOnlyOnTheAgentWhereItFailed() throws {
     bench.cluster.plant(.executorsFail(agents[1].name))
     let error = try #require(try trial(in: bench.up()).failure)
     #expect(error.observed == "lxb002: TASK_FAILED: Executor terminated")
@@ -77,10 +77,10 @@ import Testing
     #expect(try bench.plan().trialAgents.isEmpty)
   }
 
-  @Test func upKilledDuringTestTasksRepeatsThemAndLeavesNoMarathonApps() throws {
+  @Test func upKilledDuringTrialTasksRepeatsThemAndLeavesNoMarathonApps() throws {
     let twin = Bench(seed: 75)
     try twin.up()
-    // Kill the run just before its final changes, which clear the pending test task from each
+    // Kill the run just before its final changes, which clear the pending trial from each
     // agent's VM metadata.
     let point = twin.cluster.state.changes - agents.count
     _ = try? Simulated.up(on: bench.cluster, wanted: bench.wanted, killAtChanges: point)
@@ -115,7 +115,7 @@ import Testing
   }
 
   @Test(arguments: [401, 403, 503])
-  func testTaskLaunchRetriesAnUnavailableMarathonButStopsWhenUnauthorized(
+  func trialTaskLaunchRetriesAnUnavailableMarathonButStopsWhenUnauthorized(
     status: Int
   ) throws {
     bench.cluster.change { $0.marathon.errors = [status, status, status] }
@@ -136,7 +136,7 @@ import Testing
   }
 
   @Test(arguments: ["rebuild", "volumes", "snapshot", "reimage"])
-  mutating func noTestTaskIsLaunchedWhileARestoreIsPending(kind: String) throws {
+  mutating func noTrialTaskIsLaunchedWhileARestoreIsPending(kind: String) throws {
     bench = try .installed()
     let disk = try bench.node("lxzk03").disk
     switch kind {
@@ -150,7 +150,7 @@ import Testing
   }
 
   @Test(arguments: ["task-launch", "marathon"])
-  func noAgentTestTaskIsPlannedByRepairOrIfTheClusterFileIgnoresThatCheck(check: String) {
+  func noAgentTrialTaskIsPlannedByRepairOrIfTheClusterFileIgnoresThatCheck(check: String) {
     var wanted = Samples.wanted()
     #expect(Planner(wanted, observed: Samples.empty, Request(.repair())).plan().trialAgents.isEmpty)
     wanted.spec.ignoredChecks = [check]

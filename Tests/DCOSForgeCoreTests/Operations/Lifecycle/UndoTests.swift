@@ -1,19 +1,19 @@
 import ForgeEvents
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeLibvirtXML
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// Where `wipe --undo` returns to, and when it is neither done nor advised.
+/// Tests of where `wipe --undo` returns to, and when it is neither done nor advised.
 @Suite(.limited(.cpu)) struct UndoTests {
   /// A cluster of DC/OS 2.2 in which lxb001 has a data disk.
   private static let spec: ClusterSpec = {
@@ -45,7 +45,6 @@ import Testing
     return error
   }
 
-  /// Takes from all metadata what dcosforge 0.4.0 did not record.
   private func forgetWhatReleaseFourDidNotRecord() {
     func released(_ metadata: VMMetadata) -> VMMetadata {
       var metadata = metadata

@@ -1,7 +1,6 @@
 import ForgeEvents
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeHealth
@@ -11,17 +10,18 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// When a wipe takes hold, and what it leaves when it is stopped. `RandomOperatorTests` tries the
-/// commands that may follow.
+/// Tests of when a wipe takes hold, and what it leaves when it is stopped. `RandomOperatorTests`
+/// tries the commands that may follow.
 @Suite(.limited(.cpu)) struct UnfinishedWipeTests {
-  /// This cluster runs DC/OS 2.2, which drains agents. Agent lxb001 has a data disk.
+  /// A cluster of DC/OS 2.2, which drains agents, in which lxb001 has a data disk.
   private static let draining: ClusterSpec = {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 2, 1)
@@ -35,7 +35,6 @@ import Testing
 
   // MARK: taking hold
 
-  /// The sequence of a wipe's changes has no point at which a VM still runs and is claimed.
   @Test(arguments: ["lxb002", "lxzk02"]) func killedWipeLeavesNoClaimOnAVMThatStillRuns(
     name: String
   ) throws {

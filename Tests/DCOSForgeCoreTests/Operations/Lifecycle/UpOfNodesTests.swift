@@ -1,23 +1,22 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover `up --node`, which works on the masters, the bootstrap node and the named
-/// nodes, and on no other agent.
+/// Tests of `up --node`, which works only on the masters, the bootstrap node and the named nodes.
 @Suite(.limited(.cpu)) struct UpOfNodesTests {
   private static let new = Samples.name("a10")
-  /// This cluster lists the agent that the tests add last. The sample SSH keys are assigned in node
-  /// order, so the other nodes have the same keys with and without it.
+  /// A cluster that lists the new agent last. The sample SSH keys are assigned in node order, so
+  /// the other nodes have the same keys with and without it.
   private static let spec: ClusterSpec = {
     var spec = Samples.cluster(masters: 3, agents: 10, publicAgents: 1)
     spec.nodes = spec.nodes.filter { $0.name != new } + spec.nodes.filter { $0.name == new }

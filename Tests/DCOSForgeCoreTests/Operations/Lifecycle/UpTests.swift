@@ -1,7 +1,6 @@
 import FoundationEssentials
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -11,12 +10,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct UpTests {
   private func isStepStart(_ kind: StepKind, _ event: Event) -> Bool {
@@ -110,7 +110,7 @@ import Testing
     #expect(others.values.allSatisfy { $0 <= 2 + seconds / 120 })
   }
 
-  /// In this test, every exchange with a node takes 70 seconds.
+  /// Every exchange with a node takes 70 seconds.
   @Test(arguments: [10, 400]) func planReadsSlowNodesOnlyIfTheResponseTimeoutIsLongEnough(
     _ seconds: Int
   ) throws {
@@ -238,8 +238,7 @@ import Testing
     }
   }
 
-  /// A VM whose first boot was interrupted is recreated. VMs that have already responded are only
-  /// started.
+  /// A VM whose first boot was interrupted is recreated. One that has responded is only started.
   @Test func upRecoversFromAPowerCutAtAnyPoint() throws {
     let reference = SimulatedCluster(seed: 11)
     _ = try Simulated.up(on: reference)
@@ -268,8 +267,7 @@ import Testing
     }
   }
 
-  /// The test simulates Ctrl-C at the moment the ZooKeeper quorum is verified, before any agent is
-  /// installed.
+  /// Ctrl-C comes at the moment the quorum is verified, before any agent is installed.
   @Test func noStepStartsAfterAnInterrupt() throws {
     let stop = StopSignal()
     let events = EventLog { if case .gateOpened = $0.kind { stop.raise() } }
@@ -296,8 +294,7 @@ import Testing
   }
 }
 
-/// Checks that no agent's installation starts before the run has recorded that the ZooKeeper quorum
-/// is verified.
+/// A check that no agent's installation starts before the verified quorum is recorded.
 final class AgentInvariant: Sendable {
   private let isOpen = Locked(false)
 
@@ -312,8 +309,7 @@ final class AgentInvariant: Sendable {
 }
 
 extension FaultPlan {
-  /// Returns zero to four random faults. Each one ends by itself, so a run that retries survives
-  /// them all.
+  /// Returns up to four random faults that end by themselves, so a run that retries survives.
   fileprivate static func transient(seed: UInt64, nodes: [NodeName]) -> FaultPlan {
     var draw = SeededGenerator(seed: seed, stream: "faults")
     guard !nodes.isEmpty else { return .none }

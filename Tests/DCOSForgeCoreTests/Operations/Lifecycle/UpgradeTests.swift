@@ -10,18 +10,16 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorld
 
-/// These tests change the DC/OS version or parameters of a running cluster, while the simulation
-/// checks its invariants.
+/// Tests that change the DC/OS version or parameters of a running cluster.
 @Suite(.limited(.cpu)) struct UpgradeTests {
   private static let rehearsal = Rehearsal(Samples.spec)
-  /// This simulated cluster runs DC/OS 2.0, on which the tests apply changed parameters with `up
-  /// --drain`.
+  /// A cluster of DC/OS 2.0, for parameter changes with `up --drain`.
   private static let draining: Rehearsal = {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 0, 6)
@@ -29,8 +27,6 @@ import Testing
   }()
   private static let reconfiguration = Scenario.Act.upgrade(isRelease: false)
 
-  /// Simulates a DC/OS upgrade or parameter change on a healthy cluster, with the given faults and
-  /// interruption.
   private func simulate(
     _ act: Scenario.Act = reconfiguration, seed: UInt64 = 1, faults: FaultPlan = .none,
     interruption: Scenario.Interruption? = nil, drains: Bool = false
@@ -107,8 +103,7 @@ import Testing
     #expect(failures.count == 1, explanation(run))
   }
 
-  /// The upgrade keeps running on the node while the connection is down, and the run reattaches to
-  /// it.
+  /// The upgrade keeps running on the node, and the run reattaches to it.
   @Test func upgradeCompletesWhenTheSSHConnectionDropsAtAnyCommand() {
     for command in TestSize.every(11, of: 1...20) {
       let node = Samples.name(command.isMultiple(of: 2) ? "lxzk01" : "lxb001")
@@ -124,8 +119,7 @@ import Testing
     }
   }
 
-  /// A node that loses power during the upgrade comes back with the old DC/OS, and must still be
-  /// upgraded.
+  /// The node comes back with the old DC/OS.
   @Test func nodeThatLosesPowerDuringAnUpgradeStillEndsUpUpgraded() {
     for node in TestSize.every(3, of: Samples.spec.members) {
       for seconds in TestSize.sample([5, 100, 300, 500]) {
@@ -137,7 +131,6 @@ import Testing
     }
   }
 
-  /// The test kills an upgrade after each change that it makes, and then requests the old version.
   /// With two or more upgraded masters, the new version may have led the cluster, so `up` refuses
   /// and advises restoring a snapshot.
   @Test func rollbackIsAllowedOnlyWhileAtMostOneMasterIsUpgraded() throws {
@@ -211,8 +204,7 @@ import Testing
     #expect(backup.ended == backup.started)
   }
 
-  /// Returns a healthy cluster, a desired state with the next DC/OS version, and a list that
-  /// records each node as it is upgraded.
+  /// Returns a healthy cluster, its upgrade to the next version, and a log of the upgraded nodes.
   private func prepareUpgrade() throws -> (Bench, WantedCluster, Locked<[NodeName]>) {
     let bench = try Bench.installed()
     var wanted = bench.wanted

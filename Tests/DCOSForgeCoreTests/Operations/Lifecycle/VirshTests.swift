@@ -1,26 +1,24 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests change VMs with virsh, and check that dcosforge either handles the result or refuses
-/// before it changes anything.
+/// Tests that dcosforge handles a change made with virsh, or refuses before it changes anything.
 @Suite(.limited(.cpu)) struct VirshTests {
   private static let agent = Samples.name("a1")
   private static let identity = ClusterIdentity(Samples.spec)
   private static let volumes = identity.volumes(of: agent, generation: 1)
 
-  /// Returns a running cluster in which `nodes[2]` is the first agent and the only node with a data
-  /// disk.
+  /// Returns a cluster in which `nodes[2]` is the first agent and alone has a data disk.
   private func running(hosts: Int = 1, agents: Int = 1) throws -> Bench {
     var spec = Samples.cluster(masters: 1, agents: agents, publicAgents: 0)
     spec.nodes[2].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
@@ -82,9 +80,7 @@ import Testing
     #expect(try bench.up().status == .success && bench.node("a1").disk == disk)
   }
 
-  /// A virsh command that runs after planning clones the VM or leaves its disk outdated, so the
-  /// start must be refused when the step runs. The test also checks that the simulation would flag
-  /// such a start if it were allowed.
+  /// The test also checks that the simulation would flag such a start if it were allowed.
   @Test(arguments: [(VirshAction.clone, "twin: "), (.snapshotAndUndefine, "rollback: ")])
   func vmStartIsRefusedIfVirshClonedTheVMOrPutAnOverlayOnItsDiskAfterPlanning(
     _ action: VirshAction, _ violation: String
@@ -201,7 +197,7 @@ import Testing
   }
 
   @Test(arguments: [".sealed", ".qcow2"])
-  func sharedBackingImageThatVMsStillUseIsNeitherRebuiltNorErased(
+  func sharedPreparedLayerThatVMsStillUseIsNeitherRebuiltNorErased(
     deleted: String
   ) throws {
     let bench = try running(agents: 3)

@@ -1,6 +1,5 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeModel
@@ -8,17 +7,20 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 @Suite(.limited(.cpu)) struct WipeTests {
   @Test func wipingTwoMastersAtOnceRequiresForce() throws {
     let bench = try Bench.installed()
-    #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01", "lxzk02"]) }
+    expectError(.refused, "this would take down 2 masters at once") {
+      try bench.wipe(["lxzk01", "lxzk02"])
+    }
     #expect(try bench.wipe(["lxzk01", "lxzk02"], force: true).status == .success)
     #expect(
       try bench.metadata("lxzk01").generation == 2 && bench.metadata("lxzk02").generation == 2)
@@ -102,8 +104,7 @@ import Testing
     #expect(try bench.metadata("lxb001").generation == 3)
   }
 
-  /// This delegate acts as an operator who confirms the plan. It powers off a VM while the prompt
-  /// is open.
+  /// An operator who confirms the plan, and powers off a VM while the prompt is open.
   private struct PowerCuttingOperator: RunDelegate {
     let cluster: SimulatedCluster
     let uuid: String
@@ -296,7 +297,6 @@ import Testing
     #expect(try !bench.up().plan.hasChanges)
   }
 
-  /// Returns the error with which the wipe is refused, or nil if the wipe runs.
   private func refusal(_ bench: Bench, _ names: [String]) throws -> ForgeError? {
     let before = bench.cluster.state.changes
     do {

@@ -1,7 +1,6 @@
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeHealth
@@ -9,13 +8,14 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover `stop`, `start`, `restart`, and `up` on a cluster whose VMs are all off.
+/// Tests of `stop`, `start`, `restart`, and `up` on a cluster whose VMs are all off.
 @Suite(.limited(.cpu)) struct PowerTests {
   private let healthy: SimulatedWorld
   private let bench: Bench
@@ -155,7 +155,9 @@ import Testing
   }
 
   @Test func upReactivatesAnAgentLeftDrainedByARestartCommandKilledAtAnyPoint() throws {
-    #expect(throws: ForgeError.self) { try bench.power(.restart, ["lxb001"], drain: true) }
+    expectError(.refused, "agents of DC/OS 1.11.2 cannot be drained") {
+      try bench.power(.restart, ["lxb001"], drain: true)
+    }
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 1, 0)
     let first = try Bench.installed(spec)

@@ -1,7 +1,6 @@
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
@@ -9,12 +8,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests cover how `up` applies changed VM sizes and data disks.
+/// Tests of how `up` applies changed VM sizes and data disks.
 @Suite(.limited(.cpu)) struct ResizeTests {
   private static let mesos = DataDisk(mount: "/var/lib/mesos", size: .gibibytes(100))
   private static let volume = DataDisk(

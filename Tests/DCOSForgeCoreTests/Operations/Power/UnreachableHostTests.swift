@@ -1,20 +1,20 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These tests run commands that create nothing while a hypervisor is unreachable. Each of the
-/// three hypervisors has one master and one agent.
+/// Tests of commands that create nothing, while a hypervisor is unreachable. Each of the three
+/// hypervisors has one master and one agent.
 @Suite(.limited(.cpu)) struct UnreachableHostTests {
   private static let spec: ClusterSpec = {
     var spec = Samples.spec(on: 3)
@@ -156,7 +156,7 @@ import Testing
       }
     }
     cluster.plant(.hypervisorSilent("hv1"))
-    #expect(throws: ForgeError.self) { try hold(as: .up) }
+    expectError(.hypervisor, "cannot connect to libvirt") { try hold(as: .up) }
     let skipped = try hold(as: .repair)
     #expect(Array(skipped.keys) == ["hv1"])
     cluster.removeFaults()

@@ -1,10 +1,9 @@
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeRehearsal
-@testable import ForgeSimulation
+@testable import ForgeWorld
 
-/// A failure in which the domains, disks or metadata of some nodes disappear, temporarily or for
-/// good, while their VMs are off.
+/// A temporary or permanent loss of domains, disks or metadata while the nodes' VMs are off.
 struct DriveFailure: Sendable, CustomStringConvertible {
   enum Fate: CaseIterable { case present, away, gone }
 
@@ -12,8 +11,7 @@ struct DriveFailure: Sendable, CustomStringConvertible {
   var domain = Fate.present
   var system = Fate.present
   var data = Fate.present
-  /// This is what happens to the stored copy of the VM's metadata and to the other small files in
-  /// the cluster's pool.
+  /// The fate of the stored copy of the VM's metadata and of the pool's other small files.
   var metadata = Fate.present
 
   var description: String {
@@ -42,8 +40,7 @@ struct DriveFailure: Sendable, CustomStringConvertible {
     return volume.hasSuffix(".qcow2") || volume.hasSuffix(".iso") ? system : metadata
   }
 
-  /// Powers off the affected nodes, and removes the volumes and domains that this failure loses.
-  /// Returns the simulation's state after the power-off and before the removal.
+  /// Injects the failure, and returns the world between the power-off and the loss.
   func inject(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> SimulatedWorld {
     nodes.forEach(cluster.powerOff)
     let before = cluster.state
@@ -67,8 +64,7 @@ struct DriveFailure: Sendable, CustomStringConvertible {
     return before
   }
 
-  /// Restores the volumes and domains that were temporarily missing. If a file of the same name
-  /// exists, the restored file gets a `~` suffix and the existing file keeps its name.
+  /// Restores what was temporarily missing. A file whose name is taken gets a `~` suffix.
   func end(_ cluster: SimulatedCluster, _ spec: ClusterSpec, from before: SimulatedWorld) {
     cluster.change { world in
       for (key, pool) in before.pools where pool.definition.name != "foreign-pool" {

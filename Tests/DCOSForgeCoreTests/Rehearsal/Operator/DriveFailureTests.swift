@@ -3,17 +3,17 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeRehearsal
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
+@testable import ForgeWorld
 
-/// These tests recover from combinations of lost domains, disks and metadata. They run a sample, or
-/// every combination if `DCOSFORGE_EXHAUSTIVE` is set.
+/// Tests of recovery from combinations of lost domains, disks and metadata. They run a sample
+/// unless `DCOSFORGE_EXHAUSTIVE` is set.
 @Suite(.limited(.cpu)) struct DriveFailureTests {
   enum Layout: CaseIterable { case noDataDisks, samePool, secondPool }
 
-  /// In the layouts with data disks, agent a1 has its Mesos checkpoint on a data disk, and a2 has
-  /// it on the system disk.
+  /// A cluster for each layout. With data disks, a1 has its Mesos checkpoint on a data disk, and a2
+  /// on the system disk.
   private static let rehearsals = Dictionary(
     uniqueKeysWithValues: Layout.allCases.map { layout in
       var spec = Samples.cluster(masters: 3, agents: 2, publicAgents: 0)
@@ -137,9 +137,8 @@ import Testing
     #expect(user.cluster.state.nodes.allSatisfy { $0.replacedData.isEmpty })
   }
 
-  /// Runs an unattended `repair`, as cron would, while domains, disks or metadata are temporarily
-  /// missing. Then restores them and follows dcosforge's advice. Returns a description of what went
-  /// wrong, or nil.
+  /// Runs an unattended `repair` during the failure, as cron would, then ends the failure and
+  /// follows the advice. Returns what went wrong, if anything.
   private func recover(
     _ user: inout RandomOperator, from failure: DriveFailure, _ spec: ClusterSpec
   ) throws -> String? {
@@ -180,7 +179,6 @@ import Testing
 }
 
 extension RandomOperator {
-  /// Runs `body`, and describes the rule that it breaks, if any.
   fileprivate mutating func violation(in body: (inout RandomOperator) throws -> Void) -> String? {
     do { try body(&self) } catch { return "\(error)" }
     return nil

@@ -3,12 +3,11 @@
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeRehearsal
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestSamples
+@testable import ForgeWorld
 
-/// A failure, an operator's mistake or a wrong edit of the configuration, which affects a simulated
-/// cluster until a remedy fixes it.
+/// A failure, mistake or wrong edit that affects a simulated cluster until a remedy fixes it.
 struct Incident: Sendable, CustomStringConvertible {
   enum Kind: CaseIterable {
     case off, paused, linkDown, undefined, clock, serviceDown, systemDiskLost, machineLost
@@ -21,8 +20,7 @@ struct Incident: Sendable, CustomStringConvertible {
     case halfInstalled, attachedDisk, sharedDisk, foreignWipe
     case externalSnapshot, saved, migratedAndUndefined, moved
 
-    /// Each of these incidents rearranges the storage pools, so a random scenario includes at most
-    /// one of them.
+    /// The incidents that rearrange the storage pools, of which a scenario has at most one.
     static let storage: [Kind] = [
       .unmountedPool, .undefinedPool, .reinstalledHost, .missingVolume, .overlay, .migration,
       .clone, .failedRevert, .sharedDisk, .externalSnapshot, .migratedAndUndefined, .moved,
@@ -84,7 +82,7 @@ struct Incident: Sendable, CustomStringConvertible {
       && (masters.count > 1 || ![.missingMaster, .portsBlocked].contains(kind))
   }
 
-  /// Applies the part of the incident that affects the operator's cluster file and input files.
+  /// Applies the part of the incident that affects the cluster file and input files.
   func edit(_ wanted: inout WantedCluster) {
     guard let index = wanted.spec.nodes.firstIndex(where: { $0.name == node.name }) else { return }
     switch kind {
@@ -115,7 +113,7 @@ struct Incident: Sendable, CustomStringConvertible {
       .contains(kind)
   }
 
-  /// Returns true if `remedy` is an action outside dcosforge that undoes this incident.
+  /// Returns whether `remedy` is an action outside dcosforge that undoes the incident.
   func isResolved(by remedy: Remedy) -> Bool {
     switch (kind, remedy.action) {
     case (_, .revert): isEdit
@@ -133,8 +131,8 @@ struct Incident: Sendable, CustomStringConvertible {
     }
   }
 
-  /// Applies the incident's effects on the simulated cluster, as opposed to those on the operator's
-  /// files. Returns a closure that undoes them as an operator would.
+  /// Applies the incident to the cluster, and returns a closure that undoes it as an operator
+  /// would.
   func inject(_ driver: SimulationDriver) -> @Sendable () -> Void {
     let cluster = driver.cluster
     let spec = driver.rehearsal.spec

@@ -3,7 +3,7 @@
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeRehearsal
-@testable import ForgeSimulation
+@testable import ForgeWorld
 
 /// A broken rule. A sequence is shrunk only to one that breaks the same rule.
 struct Violation: Error, CustomStringConvertible {
@@ -18,7 +18,7 @@ struct Violation: Error, CustomStringConvertible {
   var description: String { "\(rule): \(detail)" }
 }
 
-/// Judges one command by the simulated world before and after it, never by dcosforge's own checks.
+/// A judge of one command by the world before and after it, never by dcosforge's own checks.
 struct Judge {
   let command: OperatorCommand
   let run: SimulationRun.CommandRun
@@ -27,7 +27,6 @@ struct Judge {
   let spec: ClusterSpec
   let before: SimulatedWorld
   let after: SimulatedWorld
-  /// Whether an earlier command was killed.
   let followsKill: Bool
 
   func check() throws(Violation) {

@@ -1,6 +1,6 @@
 @testable import ForgeModel
-@testable import ForgeSimulation
 @testable import ForgeSupport
+@testable import ForgeWorld
 
 /// One thing that the random operator does, or that happens to its cluster.
 enum Move: Sendable, CustomStringConvertible {
@@ -9,12 +9,12 @@ enum Move: Sendable, CustomStringConvertible {
   /// One of the commands that were last advised, chosen by its index modulo their number.
   case takeAdvice(Int, Scenario.Interruption? = nil)
   case incident(Incident)
-  /// The operator notices the oldest open incident, and puts it right.
+  /// The operator's own repair of the oldest open incident.
   case mend
   case edit(Edit)
-  /// A new app gets a persistent volume on the agent, and writes unique content to it.
+  /// A new app that writes unique content to a persistent volume on the agent.
   case startApp(NodeName)
-  /// The next command follows at once, instead of after five minutes.
+  /// No pause before the next command, instead of five minutes.
   case hurry
 
   /// An intended change of the cluster file or of `genconf/`.
@@ -37,7 +37,6 @@ enum Move: Sendable, CustomStringConvertible {
     }
   }
 
-  /// The same move without its interruption, or nil if it has none.
   var uninterrupted: Move? {
     switch self {
     case .run(let line, _?): .run(line)
@@ -47,10 +46,9 @@ enum Move: Sendable, CustomStringConvertible {
   }
 }
 
-/// Draws the moves of one seed. Each seed first draws its own weights, and leaves some kinds of
-/// move out, because a fault that needs three similar moves in a row is rare in an even mixture
-/// (Groce et al., "Swarm Testing", 2012). No move depends on the cluster's state, so any of them
-/// can be dropped from a sequence.
+/// A source of the moves of one seed. Each seed draws its own weights and omits some kinds of move,
+/// because a fault that needs three similar moves in a row is rare in an even mixture (Groce et
+/// al., "Swarm Testing", 2012). No move depends on the cluster's state, so any can be dropped.
 struct MoveGenerator {
   private enum Kind: CaseIterable {
     case converge, wipe, undo, power, snapshot, erase, restore, advice, incident, edit, app
@@ -59,7 +57,7 @@ struct MoveGenerator {
   private let spec: ClusterSpec
   private var draw: SeededGenerator
   private var kinds: [Kind] = []
-  /// The nodes that most moves concern, so that the moves meet.
+  /// The nodes that most moves concern, so that the moves interact.
   private var favorites: [NodeName] = []
   private var interruptedPercent = 0
   private var forcedPercent = 0

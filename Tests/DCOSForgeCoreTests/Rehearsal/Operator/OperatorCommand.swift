@@ -1,9 +1,9 @@
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeRehearsal
-@testable import ForgeSimulation
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 /// A command line, as it runs against the simulated cluster.
 struct OperatorCommand: Sendable {
@@ -32,7 +32,7 @@ struct OperatorCommand: Sendable {
   /// Whether the command is `up` or `repair`, which nobody asks to erase anything.
   var converges: Bool { name == "up" || name == "repair" }
 
-  /// Whether the simulation can run the command, which has no state directory and no terminal.
+  /// Whether the command can run in the simulation, which has no state directory or terminal.
   var isSimulated: Bool { !["adopt", "ssh", "exec", "cp", "console", "init"].contains(name) }
 
   var act: Invariants.Act {

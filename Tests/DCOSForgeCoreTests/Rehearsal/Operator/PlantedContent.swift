@@ -1,8 +1,7 @@
 @testable import ForgeModel
-@testable import ForgeSimulation
+@testable import ForgeWorld
 
-/// Unique data that tests write to the nodes, so that a blank node cannot be mistaken for a
-/// recovered one.
+/// Unique data on the nodes, so that a blank node cannot be mistaken for a recovered one.
 enum PlantedContent {
   static let zooKeeper = "the apps"
 
@@ -52,7 +51,6 @@ enum PlantedContent {
       .min { ($0.count, $0) < ($1.count, $1) }
   }
 
-  /// Returns the test data on the disks that the nodes' VMs use.
   static func inUse(in world: SimulatedWorld) -> Set<String> {
     Set(world.nodes.flatMap { on($0) })
   }
@@ -67,13 +65,13 @@ enum PlantedContent {
     return found
   }
 
-  /// Returns the test data found on the node's system disk and mounted data disks.
+  /// Returns the planted content on the node's system disk and mounted data disks.
   static func on(_ node: SimulatedNode?) -> Set<String> {
     guard let node else { return [] }
     return Set(([nil] + node.mounted.map(\.mount)).flatMap { on(node[mount: $0]) })
   }
 
-  /// Returns the test data found on every disk, including disks left after their VM was removed.
+  /// Returns the planted content on every disk, including kept disks.
   static func anywhere(in world: SimulatedWorld) -> Set<String> {
     var world = world
     for node in world.nodes where node.isUp { world.flushDataDisks(of: node) }

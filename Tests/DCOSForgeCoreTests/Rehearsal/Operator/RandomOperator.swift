@@ -1,4 +1,3 @@
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeHealth
 @testable import ForgeModel
@@ -7,9 +6,10 @@
 @testable import ForgeRedaction
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 /// An operator who makes any ``Move`` on a simulated cluster, and has each command judged.
 struct RandomOperator {

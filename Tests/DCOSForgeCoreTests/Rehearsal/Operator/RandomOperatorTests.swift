@@ -3,12 +3,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeRehearsal
-@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
+@testable import ForgeWorld
 
-/// Long random sequences of commands, interruptions, edits and accidents, with every command
-/// judged. Each ends by following dcosforge's advice until the cluster is healthy.
+/// Tests of long random sequences of commands, interruptions, edits and accidents. Every command is
+/// judged, and each sequence ends by following the advice until the cluster is healthy.
 @Suite(.limited(.cpu)) struct RandomOperatorTests {
   private static let topologies = [
     (masters: 3, hosts: 1, version: DCOSVersion(2, 2, 1)), (3, 3, DCOSVersion(1, 11, 2)),
@@ -46,8 +46,7 @@ import Testing
       }
     }
 
-    /// Returns the sequence from which no move and no interruption can be dropped without the rule
-    /// holding again.
+    /// Drops moves and interruptions for as long as the sequence still breaks the rule.
     func shrunk(breaking rule: String) -> Trial {
       var best = self
       var length = max(1, moves.count / 2)
@@ -147,8 +146,8 @@ import Testing
     #expect(log[1].hasPrefix("dcosforge up failed: dcos_gsi: a restore was interrupted"))
   }
 
-  /// Each of these once led to advice that did not recover the cluster, on the topology and with
-  /// the first command that its seed selects.
+  /// Incidents that once led to advice that did not recover the cluster. The seed selects the
+  /// topology and the first command.
   private static let regressions: [(seed: Int, incidents: String)] = [
     (28, "missingMaster m3"), (219, "otherAddress a2"), (447, "systemDiskLost a2, addedMasters m1"),
     (464, "otherUser a1, reinstalledHost m3"), (764, "paused a2, serviceDown m1, missingMaster m2"),

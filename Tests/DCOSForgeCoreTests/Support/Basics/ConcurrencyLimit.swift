@@ -2,24 +2,21 @@ import Dispatch
 import Foundation
 import Testing
 
-/// This trait limits how many tests run at once, because Swift Testing would start them all.
+/// A limit on how many tests run at once, because Swift Testing would start them all.
 struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
-  /// Tests are grouped by whether they mostly compute or mostly wait. Each group has its own queue,
-  /// so that the processors stay busy while other tests wait.
+  /// A group of tests with its own queue, so that the processors stay busy while other tests wait.
   enum Workload {
-    /// The test computes or simulates, and has no real-time timeout.
+    /// Computation or simulation, without a real-time timeout.
     case cpu
-    /// The test waits for processes, sockets or real time.
+    /// Waiting for processes, sockets or real time.
     case io
   }
 
   private static let processors = ProcessInfo.processInfo.activeProcessorCount
   private static let cpuSlots = AsyncSemaphore(processors)
-  /// This limits how many I/O tests run at once. The upper bound keeps the tests within 1,024 file
-  /// descriptors.
+  /// The slots for I/O tests. The upper bound keeps them within 1,024 file descriptors.
   private static let ioSlots = AsyncSemaphore(min(3 * processors, 12))
-  /// The trait can print test durations itself, because those that Swift Testing reports include
-  /// the time spent waiting for a turn to run.
+  /// Whether to print test durations. Those of Swift Testing include the wait for a slot.
   private static let printsTimes =
     ProcessInfo.processInfo.environment["DCOSFORGE_TEST_TIMES"] != nil
   private static let hasSlot = TaskLocal(wrappedValue: false)
@@ -64,11 +61,10 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
 }
 
 extension Trait where Self == ConcurrencyLimit {
-  /// Returns a trait that limits how many tests of the given workload run at once.
   static func limited(_ workload: ConcurrencyLimit.Workload) -> Self { Self(workload: workload) }
 }
 
-/// This semaphore admits waiting tasks in the order of their arrival.
+/// A semaphore that admits tasks in the order of their arrival.
 private final class AsyncSemaphore: @unchecked Sendable {
   private let lock = NSLock()
   private var free: Int
@@ -96,8 +92,7 @@ private final class AsyncSemaphore: @unchecked Sendable {
   }
 }
 
-/// This executor keeps long computations off the cooperative thread pool, where they would delay
-/// every timer.
+/// An executor that keeps long computations off the cooperative pool, where they delay all timers.
 private final class OvercommitExecutor: TaskExecutor {
   static let shared = OvercommitExecutor()
 

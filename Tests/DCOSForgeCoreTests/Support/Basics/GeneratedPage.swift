@@ -1,12 +1,11 @@
 import Foundation
 import Testing
 
-/// These helpers compare generated text with a file in the repository. With `DCOSFORGE_RECORD=1`,
-/// they write the file instead. Paths are relative to ``ProjectTree/root``.
+/// Comparisons of generated text with files, whose paths are relative to ``ProjectTree/root``. With
+/// `DCOSFORGE_RECORD=1`, the files are written instead.
 enum GeneratedPage {
   private static let isRecording = ProcessInfo.processInfo.environment["DCOSFORGE_RECORD"] == "1"
 
-  /// Expects the file at `path` to contain exactly `text`.
   static func expect(
     _ text: String, is path: String, sourceLocation: SourceLocation = #_sourceLocation
   ) throws {

@@ -1,6 +1,6 @@
 import Testing
 
-/// Golden files contain expected output and are stored under `Goldens/`.
+/// The files of expected output under `Goldens/`.
 enum Goldens {
   /// Expects the text to equal the golden file; `DCOSFORGE_RECORD=1` writes the file instead.
   static func expect(

@@ -1,7 +1,6 @@
 import Foundation
 
-/// Returns the CPU time, in seconds, that the current thread spends on `work`. Unlike wall-clock
-/// time, CPU time does not grow when other programs are running.
+/// Returns the thread's CPU time for `work`, in seconds, which other programs do not inflate.
 func processorSeconds(_ work: () -> Void) -> Double {
   let start = threadTime()
   work()

@@ -1,4 +1,4 @@
-/// This generator produces reproducible pseudorandom numbers with the SplitMix64 algorithm.
+/// A SplitMix64 generator of reproducible pseudorandom numbers.
 struct SeededNumbers {
   private var state: UInt64
 

@@ -1,23 +1,20 @@
 import Foundation
 
-/// These settings control how many cases the tests try. The long-running make targets raise them
-/// through environment variables.
+/// The number of cases that the tests try, which the long-running make targets raise.
 enum TestSize {
   private static let environment = ProcessInfo.processInfo.environment
 
-  /// `DCOSFORGE_TEST_LARGE` enables large inputs and timing assertions, which need an idle machine.
+  /// Whether to use large inputs and timing assertions, which need an idle machine.
   static let isLarge = environment["DCOSFORGE_TEST_LARGE"] != nil
 
-  /// `DCOSFORGE_EXHAUSTIVE` makes the tests run every scenario instead of a sample.
+  /// Whether to run every scenario instead of a sample.
   static let isExhaustive = environment["DCOSFORGE_EXHAUSTIVE"] != nil
 
-  /// Returns the number of simulation seeds to run, which `DCOSFORGE_SEEDS` overrides.
   static func seeds(default count: Int) -> Int {
     environment["DCOSFORGE_SEEDS"].flatMap { Int($0) } ?? count
   }
 
-  /// Returns an evenly spaced sample of `points`. The sample has one element unless
-  /// `DCOSFORGE_SEEDS` asks for more.
+  /// Returns an evenly spaced sample, of one point unless `DCOSFORGE_SEEDS` asks for more.
   static func sample<Point>(_ points: some Sequence<Point>) -> [Point] {
     let all = Array(points)
     let count = min(all.count, seeds(default: 1))
@@ -30,7 +27,6 @@ enum TestSize {
     return rows.enumerated().filter { $0.offset.isMultiple(of: nth) }.map(\.element)
   }
 
-  /// Returns the number of fuzz inputs to generate, which `DCOSFORGE_FUZZ` overrides.
   static func fuzzInputs(default count: Int) -> Int {
     environment["DCOSFORGE_FUZZ"].flatMap { Int($0) } ?? count
   }

@@ -9,18 +9,16 @@ func eventually(_ condition: () -> Bool) async -> Bool {
   return true
 }
 
-/// Waits until another process creates the file. There is no deadline, so the test needs a
-/// `.timeLimit`.
+/// Waits until the file exists. There is no deadline, so the test needs a `.timeLimit`.
 func waitForFile(_ path: String) async throws {
   while !FileManager.default.fileExists(atPath: path) {
     try await Task.sleep(for: .milliseconds(20))
   }
 }
 
-/// Repeats `attempt` with a longer timeout until `wasLongEnough` accepts the result. Use this when
-/// a test needs a timeout to expire, but only after some other work has finished. A short timeout
-/// keeps the test fast, but a busy machine may not finish that work in time. Each retry triples the
-/// timeout, up to 100 seconds. The last result is returned.
+/// Repeats `attempt` with three times the timeout, up to 100 seconds, until `wasLongEnough`. Use it
+/// when a timeout must expire, but only after other work has finished. A short timeout keeps the
+/// test fast, but a busy machine may not finish that work in time.
 func withGrowingTimeout<Value>(
   from first: Int, _ attempt: (_ seconds: Int) async throws -> Value,
   until wasLongEnough: (Value) -> Bool

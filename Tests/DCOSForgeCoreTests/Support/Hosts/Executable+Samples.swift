@@ -11,7 +11,7 @@ extension Executable {
     }
   }
 
-  /// Calls the body in a directory that contains `g/ip-detect` and the given `g/config.yaml`.
+  /// Calls the body in a directory with `g/ip-detect` and this `g/config.yaml`.
   static func withGenconf(_ config: String, _ body: (Executable) async throws -> Void) async throws
   {
     try await inDirectory { tool in

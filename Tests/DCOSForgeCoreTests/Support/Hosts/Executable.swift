@@ -3,11 +3,10 @@ import Foundation
 @testable import ForgeModel
 @testable import ForgeTestSamples
 
-/// This helper runs the built `dcosforge` executable in a temporary directory.
+/// The built `dcosforge` executable, run in a temporary directory.
 struct Executable {
   let directory: URL
 
-  /// Calls the body with a new temporary directory, which is removed afterward.
   static func inDirectory(_ body: (Executable) async throws -> Void) async throws {
     let directory = FileManager.default.temporaryDirectory
       .appending(path: "dcosforge-\(UUID().uuidString)")
@@ -43,8 +42,7 @@ struct Executable {
       directory: directory.path(percentEncoded: false))
   }
 
-  /// Runs a bash script with `dcosforge` on its `PATH`. Standard error is merged into standard
-  /// output.
+  /// Runs a bash script with `dcosforge` on its `PATH`, merging standard error into the output.
   func runScriptWithToolOnPath(in script: String) async throws -> CommandResult {
     let programs = URL(filePath: Self.path).deletingLastPathComponent().path(percentEncoded: false)
     return try await LocalProgram.run(
@@ -62,8 +60,7 @@ struct Executable {
     return result.standardOutput.replacing("\r\n", with: "\n")
   }
 
-  /// This is the path of the built `dcosforge` executable, which is in the same directory as the
-  /// test runner.
+  /// The path of `dcosforge`, which is next to the test runner.
   static let path = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath()
     .deletingLastPathComponent().appending(path: "dcosforge").path(percentEncoded: false)
 

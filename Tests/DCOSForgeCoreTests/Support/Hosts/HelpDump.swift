@@ -3,7 +3,7 @@ import Testing
 
 @testable import ForgeModel
 
-/// This helper reads the executable's commands and options from `--experimental-dump-help`.
+/// The executable's commands and options, from `--experimental-dump-help`.
 enum HelpDump {
   struct Command: Decodable {
     var commandName: String
@@ -37,8 +37,7 @@ enum HelpDump {
     var command: Command
   }
 
-  /// All tests share one copy of the `--experimental-dump-help` output, because printing it takes
-  /// several seconds.
+  /// The output, which all tests share because printing it takes several seconds.
   private static let dump = Task {
     var text = ""
     try await Executable.inDirectory { tool in

@@ -1,6 +1,6 @@
 import Foundation
 
-/// This helper listens on a free TCP port of the loopback interface.
+/// A listener on a free TCP port of the loopback interface.
 struct Listener {
   struct Unavailable: Error, CustomStringConvertible {
     var description: String

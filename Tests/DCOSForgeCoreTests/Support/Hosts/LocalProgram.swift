@@ -4,11 +4,9 @@ import SystemPackage
 
 @testable import ForgeModel
 
-/// These helpers run programs on the machine that runs the tests. They avoid Foundation's
-/// `Process`, which serves all children from one thread. That thread blocks forever once a daemon
-/// such as sshd closes its inherited descriptors.
+/// Helpers that run local programs. They avoid Foundation's `Process`, which serves all children
+/// from one thread that blocks forever once a daemon such as sshd closes its inherited descriptors.
 enum LocalProgram {
-  /// Runs a program and waits for it to exit.
   static func run(
     _ words: [String], input: String = "", environment: [String: String]? = nil,
     directory: String? = nil

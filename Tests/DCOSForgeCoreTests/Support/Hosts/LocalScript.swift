@@ -1,9 +1,8 @@
 import Foundation
 
-/// These helpers run node scripts on the machine that runs the tests.
+/// Helpers that run node scripts on the machine that runs the tests.
 enum LocalScript {
-  /// This is the bash that runs node scripts in tests. Set `DCOSFORGE_TEST_BASH` to test another
-  /// version, such as 4.2.
+  /// The bash for node scripts. `DCOSFORGE_TEST_BASH` selects another version, such as 4.2.
   static var bash: String {
     ProcessInfo.processInfo.environment["DCOSFORGE_TEST_BASH"] ?? "/bin/bash"
   }

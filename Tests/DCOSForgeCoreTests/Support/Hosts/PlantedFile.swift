@@ -8,17 +8,16 @@ import Testing
 @testable import ForgeState
 @testable import ForgeTestSamples
 
-/// Each case is an unsafe file that someone could put in place of a private state file.
+/// An unsafe file that someone could put in place of a private state file.
 enum PlantedFile: String, CaseIterable {
   case link, fifo, directory, open
-  /// This case is a file that belongs to another user, which only root can create.
+  /// A file of another user, which only root can create.
   case foreign
 
-  /// These files in a state directory must be private to their owner.
+  /// The files in a state directory that must be private to their owner.
   static let names = ["id_ed25519", "lock", "journal.ndjson", "hosts/lxcm02-1"]
 
-  /// Creates this unsafe file as `name` in a new state directory, and expects dcosforge to refuse
-  /// to use it.
+  /// Plants the file as `name` in a new state directory, and expects a refusal to use it.
   func expectRefusal(as name: String) async throws {
     let scratch = try Scratch()
     let directory = try StateDirectory(root: scratch.path, cluster: Samples.spec.name)

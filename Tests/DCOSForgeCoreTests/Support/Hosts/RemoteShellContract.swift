@@ -6,16 +6,14 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSupport
 
-/// This fixture gives one test a node and a `RemoteShell` that can connect to the node.
+/// A node for one test, and a `RemoteShell` that can connect to it.
 struct RemoteShellWorld: Sendable {
   var shell: any RemoteShell
-  /// The test node accepts SSH connections at this endpoint.
   var endpoint: NodeEndpoint
-  /// Nothing listens on this endpoint.
+  /// An endpoint on which nothing listens.
   var unreachableEndpoint: NodeEndpoint
-  /// This closure waits until a `sleep` command is running on the node.
+  /// A wait until a `sleep` command is running on the node.
   var waitForSleep: @Sendable () async throws -> Void
-  /// This closure breaks all connections to the node.
   var breakConnections: @Sendable () async throws -> Void
 
   func connect() async throws -> any NodeConnection {
@@ -23,7 +21,7 @@ struct RemoteShellWorld: Sendable {
   }
 }
 
-/// A back end is an implementation of ``RemoteShell`` that the contract tests run against.
+/// An implementation of ``RemoteShell`` that the contract tests run against.
 struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   typealias Body = @Sendable (RemoteShellWorld) async throws -> Void
 
@@ -31,8 +29,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   let inWorld: @Sendable (@escaping Body) async throws -> Void
 }
 
-/// Every implementation of ``RemoteShell`` must pass these checks. Each check runs in one test
-/// against the simulation and in another against a real sshd.
+/// The checks that every ``RemoteShell`` must pass, in the simulation and against a real sshd.
 enum RemoteShellContract {
   private static func expectLost(
     _ error: ForgeError?, sourceLocation: SourceLocation = #_sourceLocation

@@ -1,6 +1,6 @@
 import Foundation
 
-/// This temporary directory is removed when the object is deallocated.
+/// A temporary directory that is removed on deallocation.
 final class Scratch: Sendable {
   // The path is short because the directory contains sockets, whose paths are limited to 107 bytes.
   let path = NSTemporaryDirectory() + "ssh-\(UUID().uuidString.suffix(12))"

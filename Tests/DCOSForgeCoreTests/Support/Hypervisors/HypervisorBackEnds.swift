@@ -4,16 +4,16 @@ import Testing
 @testable import ForgeLibvirt
 @testable import ForgeModel
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
+@testable import ForgeWorld
 
-/// This object records the last value passed to a progress callback.
+/// The last value passed to a progress callback.
 final class Progress: Sendable {
   let last = Locked<Int64>(0)
 }
 
 extension HypervisorBackEnd {
-  /// This back end gives each test its own instance of libvirt's test driver.
+  /// A back end that gives each test its own instance of libvirt's test driver.
   static let testDriver = HypervisorBackEnd(
     testDescription: "test driver", lacks: [.uploads, .consoles]
   ) { body in
@@ -35,8 +35,7 @@ extension HypervisorBackEnd {
     }
   }
 
-  /// Returns a back end for a real libvirtd. Each test touches only objects whose names start with
-  /// its own tag.
+  /// Returns a back end for a real libvirtd. A test touches only names that start with its tag.
   static func real(_ uri: String) -> HypervisorBackEnd {
     HypervisorBackEnd(testDescription: uri) { body in
       let number = next.withLock { number in

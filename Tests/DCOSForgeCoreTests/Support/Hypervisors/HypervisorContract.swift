@@ -6,44 +6,37 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeTestSamples
 
-/// A back end is an implementation of ``Hypervisor`` that the contract tests run against.
+/// An implementation of ``Hypervisor`` that the contract tests run against.
 struct HypervisorBackEnd: Sendable, CustomTestStringConvertible {
-  /// Lists features that a `Hypervisor` implementation may lack, in which case the contract tests
-  /// expect an error.
+  /// A feature that a back end may lack, in which case the contract tests expect an error.
   enum MissingFeature: Sendable {
-    /// This `Hypervisor` implementation cannot upload data to a volume.
     case uploads
-    /// This `Hypervisor` implementation cannot read a volume's size from the image in the volume.
+    /// Reading a volume's size from the image in it.
     case imageSizes
-    /// This `Hypervisor` implementation has no serial consoles.
     case consoles
   }
 
   var testDescription: String
   var lacks: Set<MissingFeature> = []
-  /// This closure sets up a fresh test environment, runs a body in it and cleans up.
+  /// A closure that sets up a fresh world, runs a body in it and cleans up.
   var inWorld:
     @Sendable (@escaping @Sendable (HypervisorWorld) async throws -> Void) async throws -> Void
 
-  /// These are the `Hypervisor` implementations to test: libvirt's test driver, the simulation, and
-  /// a real libvirtd if `DCOSFORGE_TEST_LIBVIRT_URI` is set.
   static let all: [HypervisorBackEnd] =
     [.testDriver, .simulated]
     + (ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LIBVIRT_URI"].map { [.real($0)] } ?? [])
 }
 
-/// This fixture gives one test a hypervisor, with names and addresses that no other test uses.
+/// A hypervisor for one test, with names and addresses that no other test uses.
 struct HypervisorWorld: Sendable {
   var hypervisor: any Hypervisor
-  /// The names of the test's networks, pools and domains start with this prefix, which no other
-  /// test uses.
+  /// The unique prefix of the names of the test's networks, pools and domains.
   var tag: String
-  /// The test's network is `10.213.OCTET.0/24`.
+  /// The third octet of the test's network, `10.213.OCTET.0/24`.
   var octet: Int
-  /// Pools are created in this directory.
+  /// The directory in which pools are created.
   var directory = "/var/lib/libvirt/images"
-  /// This closure creates a network, a pool and a domain that have no dcosforge metadata. Each is
-  /// named with the test's `tag` followed by `-foreign`.
+  /// A closure that creates a network, pool and domain `TAG-foreign` without dcosforge metadata.
   var addForeign: @Sendable () async throws -> Void
 
   // MARK: definitions
@@ -90,7 +83,6 @@ struct HypervisorWorld: Sendable {
 
   // MARK: helpers
 
-  /// Creates the network, the pool and the volumes that a domain needs.
   func createDomainPrerequisites() async throws {
     try await hypervisor.ensureNetwork(network())
     try await hypervisor.ensurePool(pool())
@@ -106,9 +98,8 @@ struct HypervisorWorld: Sendable {
     try await hypervisor.domains().first { $0.uuid == uuid }
   }
 
-  /// Describes the test's network, pool and domain that dcosforge does not manage (`TAG-foreign`),
-  /// so that the test can detect changes to them. The domain is listed only if it has no dcosforge
-  /// metadata.
+  /// Describes the `TAG-foreign` objects, so that a test can detect changes to them. The domain is
+  /// listed only if it has no dcosforge metadata.
   func foreign() async throws -> [String] {
     let name = "\(tag)-foreign"
     let domains = try await hypervisor.domains().filter { $0.name == name && $0.metadata == nil }
@@ -120,8 +111,7 @@ struct HypervisorWorld: Sendable {
       + pools.map { "\($0.name) \($0.uuid) \($0.isActive)" }
   }
 
-  /// Removes the test's lease, and every domain, pool and network whose name starts with the test's
-  /// unique prefix.
+  /// Removes the test's lease, and every domain, pool and network whose name starts with `tag`.
   func removeAll() async throws {
     if let lease = try await hypervisor.lease(of: tag) {
       try await hypervisor.removeLease(uuid: lease.uuid)

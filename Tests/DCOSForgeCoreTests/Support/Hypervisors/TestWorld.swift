@@ -2,9 +2,8 @@ import Foundation
 
 @testable import ForgeLibvirt
 
-/// This helper creates private instances of libvirt's test driver.
+/// A source of private instances of libvirt's test driver.
 enum TestWorld {
-  /// Returns a hypervisor that is connected to a new, empty instance of the test driver.
   static func hypervisor() throws -> LibvirtHypervisor {
     _ = types
     // Each connection reads this file into its own instance of the test driver.
@@ -17,8 +16,8 @@ enum TestWorld {
     return LibvirtHypervisor(uri: "test://\(path)", connections: 1)
   }
 
-  /// This initializes libxml2's schema types once, before any test needs them. libxml2 2.9 creates
-  /// them on first use, and loses some if two threads do so at once.
+  /// The one-time initialization of libxml2's schema types. libxml2 2.9 creates them on first use,
+  /// and loses some if two threads do so at once.
   private static let types: Void = {
     let library = unsafe dlopen("libxml2.so.2", RTLD_NOW)
     for name in ["xmlRelaxNGInitTypes", "xmlSchemaInitTypes"] {

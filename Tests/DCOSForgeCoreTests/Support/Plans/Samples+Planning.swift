@@ -4,8 +4,7 @@
 @testable import ForgeTestSamples
 
 extension Samples {
-  /// Returns the names of the system disk, cloud-init seed image and console log of a node that has
-  /// never been wiped.
+  /// Returns the names of the system disk, seed image and console log of the first generation.
   static func volumes(_ node: String) -> [String] {
     ClusterIdentity(spec).volumes(of: name(node), generation: 1).all
   }
@@ -30,19 +29,16 @@ extension Samples {
         ipDetect: "#!/bin/sh\n"))
   }
 
-  /// Returns the observed state of `count` empty hypervisors.
   static func empty(on count: Int) -> ObservedCluster {
     let pairs = spec(on: count).hypervisors.map { ($0.name, empty.only) }
     return ObservedCluster(hypervisors: Dictionary(uniqueKeysWithValues: pairs))
   }
 
-  /// This is the observed state of a single empty hypervisor.
   static let empty = ObservedCluster(hypervisors: [
     "": ObservedHypervisor(host: host, networks: [], pools: [], poolContents: nil, domains: [])
   ])
 
-  /// Returns the observed state of a fully installed, running cluster on one hypervisor. A node for
-  /// which `facts` returns nil reports that it is up to date.
+  /// Returns an installed, running cluster. A node for which `facts` returns nil is up to date.
   static func complete(
     _ wanted: WantedCluster = wanted(), facts: (NodeSpec) -> ObservedCluster.Node? = { _ in nil }
   ) -> ObservedCluster {
@@ -83,7 +79,7 @@ extension Samples {
 }
 
 extension Plan {
-  /// These are the DC/OS versions from which the plan upgrades.
+  /// The DC/OS versions from which the plan upgrades.
   var releases: [DCOSVersion] {
     for case .generate(_, _, let versions) in steps.map(\.action) { return versions }
     return []
@@ -105,14 +101,12 @@ extension WantedCluster {
 }
 
 extension ClusterIdentity {
-  /// Returns the UUID of the domain of a node that has never been wiped.
   func domainUUID(_ node: NodeName) -> String { domainUUID(node, generation: 1) }
-  /// Returns the UUID of the domain of a node that has never been wiped.
   func domainUUID(_ node: NodeSpec) -> String { domainUUID(node.name) }
 }
 
 extension ObservedCluster {
-  /// This property accesses the hypervisor of a single-hypervisor cluster.
+  /// The hypervisor of a single-hypervisor cluster.
   var only: ObservedHypervisor {
     get { Samples.must(hypervisors[""]) }
     set { hypervisors[""] = newValue }
@@ -130,8 +124,7 @@ extension ObservedCluster {
 }
 
 extension Planner {
-  /// Creates a planner for an `up` that finishes a wipe of the `wiped` nodes, which is already
-  /// recorded as begun.
+  /// Creates a planner for an `up` that finishes the recorded wipe of these nodes.
   init(
     _ wanted: WantedCluster, observed: ObservedCluster, wiped nodes: [NodeName],
     rejoins: Bool = true, force: Bool = false, drains: Bool = false, acceptsRisk: Bool = false,

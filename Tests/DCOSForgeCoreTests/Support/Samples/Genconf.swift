@@ -1,9 +1,9 @@
 @testable import ForgeGenconf
 @testable import ForgeModel
 
-/// These helpers build and validate sample `genconf/config.yaml` files.
+/// Helpers that build and validate sample `genconf/config.yaml` files.
 enum Genconf {
-  /// These parameters describe the sample cluster and produce no findings in any DC/OS version.
+  /// The sample cluster's parameters, which produce no findings in any DC/OS version.
   static let good: [(name: String, value: String)] = [
     ("bootstrap_url", "http://10.1.1.8:8080"), ("cluster_name", "dcos_gsi"),
     ("exhibitor_storage_backend", "static"), ("master_discovery", "static"),
@@ -38,6 +38,6 @@ enum Genconf {
 }
 
 extension GenconfEvaluation {
-  /// This is true if the values pass validation but DC/OS would then fail to generate its files.
+  /// Whether the values pass validation, but DC/OS would then fail to generate its files.
   var failsInGeneration: Bool { findings.contains { $0.id == "generation-fails" } }
 }

@@ -5,8 +5,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 
-/// This fixture starts as the health reports of a healthy cluster, and tests modify it to introduce
-/// failures.
+/// The health reports of a healthy cluster, for tests to introduce failures into.
 struct HealthSample {
   var nodes = Samples.spec.nodes
   var version: DCOSVersion
@@ -110,8 +109,7 @@ struct HealthSample {
       """
   }
 
-  /// Makes the port probes from `source` to `targets` fail. If `error` is empty, the probes time
-  /// out.
+  /// Makes the port probes from `source` to `targets` fail, by a timeout if `error` is empty.
   mutating func block(_ source: String, _ targets: [String], _ ports: [Int], error: String = "") {
     for target in nodes where targets.contains("\(target.name)") && source != "\(target.name)" {
       change(source) { report in

@@ -1,4 +1,4 @@
-/// These arguments expose mistakes in shell quoting.
+/// Arguments that expose mistakes in shell quoting.
 enum HostileArguments {
   static let all: [String] = [
     "", " ", "plain", "two words", "'", "''", "it's", #"a"b"#, #"\"#, #"\\'"#, "$HOME", "$(id)",

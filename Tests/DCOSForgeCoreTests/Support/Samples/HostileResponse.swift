@@ -1,18 +1,16 @@
 import Foundation
 
-/// Each case is a malformed or excessive response that an authenticated node could send to any
-/// command.
+/// A malformed or excessive response that an authenticated node could send to any command.
 enum HostileResponse: String, CaseIterable, Sendable {
   case endless, oneLine, manyLines, manyRecords, errorFlood
   case noEnd, nothing, oddBytes, deepJSON, giantNumbers, silence, oddStatus
 
-  /// This is true if the response is larger than every limit that dcosforge sets on a node's
-  /// output.
+  /// Whether the response exceeds every limit on a node's output.
   var isFlood: Bool {
     [.endless, .oneLine, .manyLines, .manyRecords, .errorFlood].contains(self)
   }
 
-  /// This POSIX `sh` script prints the response. In it, `mark STATUS` prints the end marker that
+  /// A POSIX `sh` script that prints the response. In it, `mark STATUS` prints the end marker that
   /// the SSH client waits for.
   var script: String {
     switch self {
@@ -33,8 +31,7 @@ enum HostileResponse: String, CaseIterable, Sendable {
     }
   }
 
-  /// Returns the bytes of this response that could reach a parser. `sample` is the output of a
-  /// healthy node. Oversized responses are truncated to `limit` bytes.
+  /// Returns the bytes that could reach a parser, cut to `limit`. `sample` is a healthy output.
   func output(like sample: String, limit: Int) -> (output: [UInt8], errors: [UInt8]) {
     let text = Array(sample.utf8)
     switch self {
@@ -60,8 +57,7 @@ enum HostileResponse: String, CaseIterable, Sendable {
     Array(String(repeating: text, count: limit / text.utf8.count).utf8)
   }
 
-  /// Replaces the first four numeric JSON values in `text` with `other`. Replacing more would make
-  /// the text too long.
+  /// Replaces the first four JSON numbers with `other`. More would make the text too long.
   private static func replacing(_ text: [UInt8], by other: [UInt8]) -> [UInt8] {
     var changed: [UInt8] = []
     var index = 0

@@ -1,5 +1,4 @@
-/// These are worst-case inputs for secret redaction. Each input consists of `head` followed by many
-/// repetitions of `part`.
+/// The worst inputs for redaction, each `head` followed by many repetitions of `part`.
 enum RedactionWorstCases {
   static let all: [(name: String, head: String, part: String)] = [
     ("a word of letters", "pass ", "a"),

@@ -35,9 +35,8 @@ extension SampleFiles {
       - {names: "a,p[1-2]x", role: public_agent, address: 192.168.8.254}
     """
 
-  /// These cluster files test the JSON Schema, and `isGood` says whether the schema must accept the
-  /// file. They are written as JSON so that every validator can read them. In a bad file, only one
-  /// key is wrong.
+  /// Cluster files, and whether the JSON Schema must accept them. They are JSON so that every
+  /// validator can read them. In a bad file, only one key is wrong.
   static let schemaCases: [(text: String, isGood: Bool)] = [
     (#"{"version": 1}"#, true), (#"{}"#, false), (#"{"version": "1"}"#, false),
     (#"{"version": "${env:V:-1}"}"#, true), (#"{"version": 1, "x": 1}"#, false),
@@ -61,7 +60,7 @@ extension SampleFiles {
     (#"{"version": 1, "nodes": [{"names": "b", "role": "bootstrap"}]}"#, false),
   ]
 
-  /// This cluster file names a hypervisor that does not exist.
+  /// A cluster file that names a hypervisor that does not exist.
   static let unreachableCluster = """
     version: 1
     cluster: north
@@ -71,8 +70,7 @@ extension SampleFiles {
 
     """
 
-  /// This `config.yaml` contains only the parameters that dcosforge cannot derive from the cluster
-  /// file.
+  /// A `config.yaml` with only the parameters that cannot be derived from the cluster file.
   static let shortConfig =
     "resolvers: [10.1.1.1]\noauth_enabled: 'false'\ntelemetry_enabled: 'false'\n"
 }

@@ -1,6 +1,6 @@
-/// These samples imitate the output of programs on a node.
+/// Imitations of the output of programs on a node.
 enum SampleOutput {
-  /// A Mesos master returns this response for `/master/slaves`.
+  /// A Mesos master's response for `/master/slaves`.
   static let slaves =
     #"{"slaves":[{"id":"d2-S0","hostname":"10.1.1.13","port":5051,"pid":"slave(1)@10.1.1.13:5051","#
     + #""active":true,"attributes":{},"#
@@ -14,7 +14,7 @@ enum SampleOutput {
       + "\"_SYSTEMD_UNIT\":\"dcos-exhibitor.service\"\(more)}\n"
   }
 
-  /// The preflight checks of DC/OS 1.11.2 print this on a new node that meets all prerequisites.
+  /// The output of DC/OS 1.11.2's preflight checks on a new node that meets all prerequisites.
   static let preflight = """
     Running preflight checks
     Checking if DC/OS is already installed: PASS (Not installed)

@@ -4,10 +4,8 @@ import FoundationEssentials
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 
-/// These fixtures describe a seven-node sample cluster and variations of it.
+/// A seven-node sample cluster and variations of it.
 enum Samples {
-  /// Unwraps a value that was built from a literal in a test, and traps if the literal is
-  /// malformed.
   static func must<Value>(_ value: Value?) -> Value {
     guard let value else { preconditionFailure("a sample is malformed") }
     return value
@@ -58,8 +56,7 @@ enum Samples {
     return spec
   }
 
-  /// Returns a cluster of `count` nodes, of which one is the bootstrap node. There are three
-  /// masters, or five from 50 nodes up, and the remaining nodes are agents.
+  /// Returns a cluster of `count` nodes in all, with three masters, or five from 50 nodes up.
   static func cluster(of count: Int) -> ClusterSpec {
     var spec = spec
     let masters = count < 50 ? 3 : 5
@@ -80,7 +77,6 @@ enum Samples {
     return "ssh-ed25519 \(Data(blob).base64EncodedString()) sample"
   }
 
-  /// Returns the sample cluster spread over `count` hypervisors.
   static func spec(on count: Int) -> ClusterSpec {
     var spec = spec
     spec.spread(over: count)
@@ -103,8 +99,7 @@ enum Samples {
 }
 
 extension ClusterSpec {
-  /// Replaces the hypervisors with `hv1`, `hv2` and so on, which share one bridged network. Nothing
-  /// changes if `count` is 1.
+  /// Replaces the hypervisors with `hv1`, `hv2` and so on, on one bridged network, if `count > 1`.
   mutating func spread(over count: Int) {
     guard count > 1 else { return }
     hypervisors = (1...count).map { number in
@@ -119,10 +114,10 @@ extension ClusterSpec {
 }
 
 extension Samples {
-  /// `dcosforge init` writes this cluster file when it is given no options.
+  /// The cluster file that `init` writes without options.
   static let starter = must(try? Starter()).text
 
-  /// Returns true if `text` is the default cluster file of `init`, ignoring the cluster's ID.
+  /// Returns whether `text` is ``starter``, apart from the cluster's ID.
   static func isStarter(_ text: String?) -> Bool {
     guard let id = text?.firstMatch(of: /\nid: (\S+)/)?.1 else { return false }
     var starter = must(try? Starter())

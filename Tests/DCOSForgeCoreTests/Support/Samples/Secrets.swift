@@ -1,5 +1,5 @@
 extension Samples {
-  /// Each pair contains a text and the secret that redaction must remove from that text.
+  /// Texts, each with the secret that redaction must remove from it.
   static let secrets: [(text: String, secret: String)] = [
     ("password: hunter2", "hunter2"), ("  exhibitor_admin_password: 'hun ter2'", "hun ter2"),
     ("superuser_password_hash: $6$rounds=656000$abc$defghij", "abc$defghij"),

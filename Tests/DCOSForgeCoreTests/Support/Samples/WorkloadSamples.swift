@@ -1,6 +1,6 @@
 @testable import ForgeNodeProtocol
 
-/// These hand-written responses follow the formats of Marathon 1.9 and Metronome 0.6.
+/// Handwritten responses in the formats of Marathon 1.9 and Metronome 0.6.
 enum WorkloadSamples {
   static let apps = #"""
     {"apps":[

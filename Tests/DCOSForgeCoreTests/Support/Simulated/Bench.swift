@@ -1,26 +1,25 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// This fixture combines a simulated cluster with the cluster file, inputs and keys that a
-/// workstation keeps between runs.
+/// A simulated cluster with the cluster file, inputs and keys that a workstation keeps.
 struct Bench {
   let cluster: SimulatedCluster
   let ring: KeyRing
   var spec: ClusterSpec
   var usesLayer = true
   var image: SHA256Sum?
-  /// This is the size of the DC/OS installer file, in bytes.
+  /// The size of the DC/OS installer, in bytes.
   var installerSize: Int64?
-  /// This line is appended to DC/OS's `config.yaml`.
+  /// A line to append to DC/OS's `config.yaml`.
   var parameter: String?
   var siteFiles: [String: String] = [:]
   var missing: [InputFile: MissingFile] = [:]
@@ -31,8 +30,7 @@ struct Bench {
     ring = KeyRing(Samples.wanted(spec).keys)
   }
 
-  /// Creates a fixture for an existing simulated cluster, with the SSH keys that its nodes have
-  /// before any wipe.
+  /// Creates a bench for an existing cluster, with the SSH keys of the first generation.
   init(_ cluster: SimulatedCluster, spec: ClusterSpec) {
     self.cluster = cluster
     self.spec = spec
@@ -50,7 +48,6 @@ struct Bench {
     return wanted
   }
 
-  /// These are the sorted names of the volumes in all pools.
   var volumes: [String] { cluster.state.pools.values.flatMap { $0.volumes.keys }.sorted() }
 
   @discardableResult
@@ -61,7 +58,6 @@ struct Bench {
     ).report
   }
 
-  /// Returns the plan for the request without running it. The default request is `up`.
   func plan(_ request: Request = Request()) throws -> Plan {
     let wanted = wanted
     return try Simulation.run(on: cluster) { cluster in
@@ -69,7 +65,7 @@ struct Bench {
     }.value
   }
 
-  /// Plans and runs a wipe as `dcosforge wipe` does. An empty `names` selects all nodes.
+  /// Runs `wipe` on the named nodes, or on all nodes if `names` is empty.
   func wipe(
     _ names: [String], rejoins: Bool = false, force: Bool = false, killAtChanges: Int? = nil
   ) throws -> RunReport {
@@ -116,13 +112,11 @@ struct Bench {
     }.value
   }
 
-  /// Advances the clock until health checks stop reporting a failed service as still starting.
   func waitOutStartupGracePeriod() throws {
     _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(600)) }
   }
 
-  /// Returns the objects on which the hypervisor has performed the operation `verb` so far. The
-  /// cluster's name is removed from the start of each object's name.
+  /// Returns the objects on which the hypervisor has performed `verb`, without the cluster's name.
   func objects(of verb: String) -> [String] {
     cluster.state.trace.compactMap {
       guard case .hypervisor(verb, let object) = $0.kind else { return nil }
@@ -130,8 +124,7 @@ struct Bench {
     }
   }
 
-  /// Creates the state that a wipe leaves if it is killed right after it has marked the node's VM
-  /// for wiping and incremented the node's wipe counter.
+  /// Leaves the state of a wipe killed right after it marked the VM and advanced the generation.
   func commitWipe(_ name: NodeName) {
     cluster.recordWipe(of: [name])
     ring.renew([name: 1])
@@ -171,7 +164,6 @@ struct Bench {
 }
 
 extension WantedCluster {
-  /// Returns a copy of the desired cluster whose DC/OS installer is a file of `size` bytes.
   func withInstaller(size: Int64) -> WantedCluster {
     var wanted = self
     let content = ByteSource.file(path: "/dcos_generate_config.sh", size: size)

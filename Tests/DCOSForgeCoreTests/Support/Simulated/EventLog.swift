@@ -2,9 +2,9 @@
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePorts
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestSamples
+@testable import ForgeWorld
 
 final class EventLog: Sendable {
   private let events = Locked<[Event]>([])
@@ -21,8 +21,6 @@ final class EventLog: Sendable {
 }
 
 extension SimulatedCluster {
-  /// Returns the context for a run on this simulated cluster. The run's events are appended to
-  /// `events`.
   func context(
     _ events: EventLog = EventLog(), of spec: ClusterSpec = Samples.spec
   ) -> ForgeContext {

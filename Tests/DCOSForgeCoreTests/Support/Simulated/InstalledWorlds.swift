@@ -1,16 +1,14 @@
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
+@testable import ForgeWorld
 
-/// This cache installs each simulated cluster only once, because installing takes longer than most
-/// tests.
+/// A cache of installed clusters, because installing takes longer than most tests.
 enum InstalledWorlds {
-  /// A modification of the simulation that is applied before the first `up`. Its name is part of
-  /// the cache key, so different setups need different names.
+  /// A change before the first `up`. Its name is part of the cache key, and so must be unique.
   struct Setup: Sendable {
     let name: String
     let apply: @Sendable (SimulatedCluster) -> Void
@@ -22,7 +20,7 @@ enum InstalledWorlds {
     let setup: String?
   }
 
-  /// Each cache entry has its own lock, so that a test waits only for the cluster that it needs.
+  /// The cache. Each entry has its own lock, so that a test waits only for its own cluster.
   private static let worlds = Locked<[Key: Locked<SimulatedWorld?>]>([:])
 
   static func world(
@@ -59,7 +57,7 @@ extension SimulatedCluster {
 }
 
 extension Bench {
-  /// Returns a fixture with its own copy of the cluster in the state that `up --until` leaves.
+  /// Returns a bench with its own copy of the cluster as `up --until` leaves it.
   static func installed(
     _ spec: ClusterSpec = Samples.spec, until stage: Stage = .health, seed: UInt64 = 1,
     after setup: InstalledWorlds.Setup? = nil

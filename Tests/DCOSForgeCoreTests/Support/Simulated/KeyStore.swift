@@ -3,7 +3,7 @@
 @testable import ForgeSupport
 @testable import ForgeTestSamples
 
-/// Where a test keeps the nodes' generations and SSH keys between runs.
+/// A place where a test keeps the nodes' generations and SSH keys between runs.
 protocol KeyStore: Sendable {
   func next(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
   func renew(_ generations: [NodeName: Int]) throws(ForgeError)

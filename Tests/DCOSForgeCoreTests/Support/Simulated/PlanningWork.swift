@@ -5,13 +5,11 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
+@testable import ForgeWorld
 
-/// Returns a closure for benchmarks that plans and renders `up` for `count` nodes. With
-/// `isInstalled`, the cluster is already running; otherwise the hypervisors are empty. The closure
-/// returns the number of steps.
+/// Returns a closure that plans and renders `up` for `count` nodes, and returns the step count.
 func makePlanningBenchmark(_ count: Int, isInstalled: Bool, on hosts: Int) -> () -> Int {
   var spec = Samples.cluster(of: count)
   spec.spread(over: hosts)

@@ -9,27 +9,23 @@ import Testing
 @testable import ForgeState
 @testable import ForgeTestBasics
 
-/// A release is a published commit of dcosforge whose state and output are recorded under
-/// `Released/Recorded/`.
+/// A published commit whose state and output are recorded under `Released/Recorded/`.
 struct Release: CustomStringConvertible, Sendable {
   static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516", "a1ae0ba"]
     .map(Release.init)
-  /// These releases support data disks, `backup` and `import`.
+  /// The releases that support data disks, `backup` and `import`.
   static let sinceFormat3 = Array(all.dropFirst(2))
-  /// The backups of these releases include the overlay network's log.
+  /// The releases whose backups include the overlay network's log.
   static let withOverlayLog = Array(all.dropFirst(5))
-  /// Tests read the files that `import` wrote in these dcosforge releases. Only the first release
-  /// that has `import` is listed, because the end-to-end scenario `previous-release` covers the
-  /// newest.
+  /// The releases whose imported files are tested. Only the first with `import` is listed, because
+  /// the end-to-end scenario `previous-release` covers the newest.
   static let importing = [all[2]]
 
-  /// This file lists every element of every release's public interface, one per line. Lines are
-  /// never removed.
+  /// The list of every release's public interface, one element per line. Lines are never removed.
   static let interfaceFile = recorded.appending(path: "interface.txt")
   private static let recorded = URL(filePath: ProjectTree.tests + "/Released/Recorded")
 
-  /// This is the format of `stored.json`, which records the state that a release's `up` left in the
-  /// state directory, on the hypervisor and on a node.
+  /// The contents of `stored.json`: what `up` left in the state directory, hypervisor and a node.
   struct Stored: Codable, Sendable {
     struct Pool: Codable { var name, uuid, path: String }
     struct DataVolume: Codable, Equatable { var name, pool, serial: String }
@@ -40,18 +36,15 @@ struct Release: CustomStringConvertible, Sendable {
     }
     var keys: [String: [String]]
     var pool: Pool
-    /// These libvirt storage pools contain the cluster's data disks but are not managed by
-    /// dcosforge.
+    /// The pools that hold the cluster's data disks but are not managed by dcosforge.
     var dataPools: [Pool]?
     var network: String
     var base: String
-    /// These are the recorded libvirt domains, with the agent's domain first.
+    /// The domains, with the agent's first.
     var domains: [Domain]
-    /// This maps the name of each volume in which dcosforge stores text about a VM or the pool to
-    /// the lines of that text. It is nil for releases up to 0.1.0.
+    /// The lines of each volume that stores text about a VM or the pool, or nil up to 0.1.0.
     var metadata: [String: [String]]?
-    /// These are the lines of `/var/lib/dcosforge/installed`, in which a node records what its
-    /// DC/OS was installed from.
+    /// The lines of `/var/lib/dcosforge/installed`, a node's record of what was installed.
     var installed: [String]
   }
 
@@ -77,7 +70,6 @@ struct Release: CustomStringConvertible, Sendable {
     )
   }
 
-  /// Parses the cluster file that this release's `import` wrote.
   func importedSpec() throws -> ClusterSpec {
     let reading = ClusterFileReader(environment: [:]).read(
       try bytes("imported/dcosforge.yaml"), file: "", baseDirectory: url("imported").path)
@@ -85,9 +77,8 @@ struct Release: CustomStringConvertible, Sendable {
     return try #require(reading.cluster)
   }
 
-  /// Writes the SSH keys and the event journal that were recorded from this dcosforge release into
-  /// a state directory. `keys` maps each key file's relative path to the lines between its BEGIN
-  /// and END markers.
+  /// Writes the release's recorded SSH keys and journal into a state directory. `keys` maps each
+  /// key file's relative path to the lines between its BEGIN and END markers.
   func fill(_ directory: StateDirectory, keys: [String: [String]], journal: String) throws {
     try directory.make()
     for (name, lines) in keys {

@@ -1,18 +1,17 @@
 import Foundation
 
-@testable import DCOSForgeCore
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// These helpers produce the JSON output that is recorded for each release and compared with the
-/// current output.
+/// The JSON output that is recorded for each release and compared with the current output.
 enum ReleasedOutput {
   /// Returns the JSON records that `import`, `export` and `backup` print, keyed by command.
   static func records(_ archive: BackupArchive) throws -> [String: any Encodable] {
@@ -33,8 +32,7 @@ enum ReleasedOutput {
     ]
   }
 
-  /// Returns the path of every field in a JSON value. For a field named `id`, the result also
-  /// includes the value.
+  /// Returns the path of every field in a JSON value, with the value of each field named `id`.
   static func fields(of json: Any, _ path: String = "") -> Set<String> {
     if let items = json as? [Any] { return Set(items.flatMap { fields(of: $0, path + "[]") }) }
     let members = json as? [String: Any] ?? [:]

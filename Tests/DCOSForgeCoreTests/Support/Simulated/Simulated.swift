@@ -1,7 +1,6 @@
 import FoundationEssentials
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -12,24 +11,22 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
 enum Simulated {
   static let rehearsal = Rehearsal(Samples.spec)
 
-  /// All tests share this cache of simulated nodes' script output and its parsed form, because most
-  /// tests see the same lines.
+  /// A shared cache of script output and its parsed form, because most tests see the same lines.
   static let outputs = OutputCache()
 
-  /// Tests that iterate over random seeds, or over the moments at which to kill a run, try this
-  /// many of them.
+  /// The number of seeds, or of moments at which to kill a run, that a test tries.
   static let seeds = TestSize.seeds(default: 2)
 
-  /// Runs `up` without a terminal, and returns its report with all events.
   @discardableResult
   static func up(
     on cluster: SimulatedCluster, wanted: WantedCluster = Samples.wanted(),

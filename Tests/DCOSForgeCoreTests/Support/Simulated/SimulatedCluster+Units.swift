@@ -1,5 +1,5 @@
 @testable import ForgeModel
-@testable import ForgeSimulation
+@testable import ForgeWorld
 
 extension SimulatedWorld {
   fileprivate mutating func mend(_ unit: String, on disk: String) {

@@ -3,18 +3,17 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeSimulation
+@testable import ForgeWorld
 
-/// These helpers install DC/OS on a small simulated cluster by running the node scripts directly,
-/// without a plan. The cluster has a bootstrap node, three masters and one agent.
+/// Helpers that install DC/OS by running the node scripts without a plan, on a simulated cluster of
+/// a bootstrap node, three masters and one agent.
 enum SmallDCOS {
   static let version = DCOSVersion(1, 11, 2)
   static let url = "http://10.1.1.1:8080"
   static let serving = NginxSettings(
     directory: "/root/dcos", image: "nginx", archive: nil, address: SmallWorld.node(1).address,
     port: 8080)
-  /// This is the checksum of the `dcos_install.sh` that the simulated bootstrap node generates in
-  /// these tests.
+  /// The checksum of the `dcos_install.sh` that the simulated bootstrap node generates.
   static let served = SimulatedCluster.installer(of: "f")
   static let installer = ByteSource.bytes(Array("#!/bin/bash".utf8))
 
@@ -69,8 +68,7 @@ enum SmallDCOS {
     _ = try await run(.serve(serving), 1, cluster)
   }
 
-  /// Creates all five VMs, sets up the bootstrap node and installs DC/OS on the given masters. The
-  /// agent is not installed.
+  /// Creates all five VMs, sets up the bootstrap node, and installs DC/OS on these masters only.
   static func up(_ cluster: SimulatedCluster, masters: ClosedRange<Int> = 2...4)
     async throws
   {

@@ -4,10 +4,9 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeSimulation
+@testable import ForgeWorld
 
-/// These helpers create a network, a pool, a base image and a few VMs by calling the simulated
-/// hypervisor directly.
+/// Helpers that create a network, a pool and a few VMs directly on the simulated hypervisor.
 enum SmallWorld {
   static let pool = PoolDefinition(
     name: "p", uuid: "00000000-0000-8000-8000-000000000001", path: "/p")
@@ -32,7 +31,6 @@ enum SmallWorld {
       hosts: nodes.map { .init(name: $0.name, mac: $0.mac, address: $0.address) })
   }
 
-  /// Returns a host key that is derived from the node's address.
   static func hostKey(_ node: NodeSpec) -> [UInt8] {
     [UInt8](repeating: UInt8(truncatingIfNeeded: node.address.rawValue), count: 32)
   }
@@ -66,7 +64,6 @@ enum SmallWorld {
       consoleVolume: "\(node.name).log")
   }
 
-  /// Creates the network, the pool and the base image.
   static func createNetworkPoolAndImage(_ cluster: SimulatedCluster, _ nodes: [NodeSpec])
     async throws
   {

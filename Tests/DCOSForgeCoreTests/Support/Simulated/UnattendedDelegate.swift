@@ -1,14 +1,13 @@
 import Testing
 
-@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeSimulation
 @testable import ForgeSupport
+@testable import ForgeWorkflows
+@testable import ForgeWorld
 
-/// This delegate acts as a user without a terminal, such as a script. It records the destructive
-/// effects that a run announces.
+/// A user without a terminal, such as a script, that records the losses that a run announces.
 final class UnattendedDelegate: RunDelegate {
   let shown = Locked<[Loss]>([])
   let canConfirm: Bool
@@ -17,9 +16,8 @@ final class UnattendedDelegate: RunDelegate {
   private let ring: (any KeyStore)?
   private let invariants: Invariants?
 
-  /// Creates a delegate that acts as if `--yes` were given when `yes` is true. `ring` contains the
-  /// SSH host keys that a wipe replaces, and is needed only if a node gets a new VM. `beforeRun` is
-  /// called after the plan is confirmed and before its first step.
+  /// Creates a delegate for which `yes` stands for `--yes`. `ring` is needed only if a node gets a
+  /// new VM. `beforeRun` is called between the plan's confirmation and its first step.
   init(
     yes: Bool = true, ring: (any KeyStore)? = nil, telling invariants: Invariants? = nil,
     beforeRun: @escaping @Sendable () async throws -> Void = {},
@@ -125,8 +123,7 @@ extension Snapshots {
 }
 
 extension Invariants {
-  /// Allows this VM to be powered off and its disks erased, for a test that does so without running
-  /// a dcosforge command.
+  /// Allows the VM to be powered off and its disks erased, for a test that runs no command.
   func agreeToLose(_ vm: DomainRecord, of spec: ClusterSpec) {
     guard let metadata = vm.metadata else { return }
     let disks = ClusterIdentity(spec).disks(of: (vm, metadata))

@@ -22,7 +22,6 @@ struct FramedCommand {
   var processID: Int32? { frames.output.processID }
   var hasStarted: Bool { frames.output.hasBegun }
 
-  /// The end of the command's output, for error messages.
   var tail: String { SSHErrors.oneLine(String(decoding: recent, as: UTF8.self)) }
 
   /// The error output of `ssh` itself, or nil once the remote command has started.

@@ -1,10 +1,9 @@
 package import ForgeModel
 
-/// A guess of how to log in to a cluster's other nodes, based on the login to the first one.
-///
-/// Mesos identifies nodes by address, so the ssh_config settings for the first node's host alias do
-/// not apply to the others. Those settings, and the user and port from the command line, yield to
-/// any that the ssh_config has for a node.
+/// A guess of how to log in to a cluster's other nodes, from the login to the first. Mesos
+/// identifies nodes by address, so the ssh_config settings for the first node's alias do not apply
+/// to the others. Those settings, and the user and port from the command line, yield to any that
+/// the ssh_config has for a node.
 package struct LoginGuess: Sendable {
   /// The login with all guessed settings and an empty host.
   package private(set) var common: OperatorLogin
@@ -61,7 +60,6 @@ package struct LoginGuess: Sendable {
     return path.replacing(/%./) { tokens[$0.0].flatMap(\.self) ?? String($0.0) }
   }
 
-  /// Sets the jump host for all nodes, which may be the first node itself.
   package mutating func route(through jumpHost: String) {
     common.jumpHost = jumpHost
     plain.jumpHost = jumpHost

@@ -277,7 +277,6 @@ final class OpenSSHConnection: CommandChannel {
 }
 
 extension CommandRequest {
-  /// Creates a request for a short internal command.
   fileprivate static func framing(_ line: String, timeout: Duration) throws(ForgeError) -> Self {
     let nonce = RemoteCommand.nonce()
     return CommandRequest(

@@ -10,7 +10,6 @@ package struct OpenSSHShell: RemoteShell {
   private let queue = LoginQueue()
   private let refused: RefusedLogins
 
-  /// Creates a shell whose control sockets are in `directory`.
   package init(directory: String = "/tmp/dcosforge-\(getuid())") {
     self.init(directory: directory, refused: RefusedLogins())
   }

@@ -1,10 +1,10 @@
-import DCOSForgeCore
 import ForgeDCOS
 import ForgeEvents
 import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
+import ForgeWorkflows
 
 extension ClusterPage {
   /// The maximum number of nodes shown, of which the least healthy are chosen.

@@ -10,8 +10,7 @@ extension ClusterPage {
   private static let runLimit = 20
   private static let differenceLimit = 10
 
-  /// The latest run that changed something or failed, if any, because others are of little
-  /// interest.
+  /// The latest run, preferring one that changed something or failed as more interesting.
   private var lastRun: PastRun? {
     history.runs.last { $0.changes > 0 || $0.status != .success } ?? history.runs.last
   }

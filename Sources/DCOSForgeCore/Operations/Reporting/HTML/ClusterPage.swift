@@ -1,4 +1,3 @@
-package import DCOSForgeCore
 import ForgeDCOS
 import ForgeEvents
 import ForgeHealth
@@ -7,6 +6,7 @@ import ForgeNodeProtocol
 package import ForgeRedaction
 package import ForgeState
 import ForgeSupport
+package import ForgeWorkflows
 
 /// An HTML page with a cluster's nodes, health and last run. It loads no resources, runs no scripts
 /// and contains no secrets.
@@ -58,7 +58,6 @@ package struct ClusterPage: Sendable {
 
   private var sections: [HTML] { cause + [nodes, checks] + run }
 
-  /// Escapes untrusted text and redacts its secrets.
   func text(_ text: String) -> HTML { HTML(text, without: secrets) }
 
   func section(_ title: HTML, _ content: [HTML]) -> HTML {

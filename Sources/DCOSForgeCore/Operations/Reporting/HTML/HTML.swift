@@ -24,7 +24,6 @@ struct HTML: Sendable, ExpressibleByStringLiteral {
     return HTML(markup: "<\(name)\(attributes)>" + (isVoid ? "" : "\(inside)</\(name)>"))
   }
 
-  /// Formats a number with at most three decimals, followed by a CSS or SVG unit.
   init(_ number: Double, _ unit: StaticString = "") {
     markup = "\((number * 1000).rounded() / 1000)\(unit)"
   }
@@ -34,8 +33,7 @@ struct HTML: Sendable, ExpressibleByStringLiteral {
 
   init(_ pieces: [HTML]) { markup = pieces.map(\.markup).joined() }
 
-  /// Escapes HTML's special characters, and replaces misleading ones such as bidirectional
-  /// overrides.
+  /// Escapes special characters, and replaces misleading ones such as bidirectional overrides.
   private static func escaped(_ text: String) -> String {
     var escaped = ""
     for character in TerminalText(text).content.unicodeScalars {

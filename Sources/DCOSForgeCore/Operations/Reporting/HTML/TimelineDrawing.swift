@@ -37,7 +37,6 @@ struct TimelineDrawing {
     1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21600, 86400, 604_800,
   ]
 
-  /// Creates a drawing that converts untrusted text to HTML with `text`.
   init(_ timeline: Timeline, of spec: ClusterSpec, text: @escaping (String) -> HTML) {
     self.timeline = timeline
     self.text = text
@@ -62,8 +61,7 @@ struct TimelineDrawing {
     }
   }
 
-  /// Returns a sort key: the cluster's lane, then the cluster file's nodes in order, then other
-  /// nodes.
+  /// Returns a sort key: the cluster's lane, the cluster file's nodes in order, then the rest.
   private static func place(_ node: NodeName?, _ order: [NodeName: Int]) -> (Int, String) {
     guard let node else { return (0, "") }
     return (order[node] ?? .max, node.description)
@@ -73,7 +71,6 @@ struct TimelineDrawing {
     lane.tracks.count * Self.trackHeight + Self.laneGap
   }
 
-  /// Each lane with its offset from the top, in pixels.
   private var positionedLanes: [(lane: Lane, top: Int)] {
     var top = Self.axisHeight
     return lanes.map { lane in

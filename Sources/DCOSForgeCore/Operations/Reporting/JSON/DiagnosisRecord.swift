@@ -1,8 +1,8 @@
-package import DCOSForgeCore
 package import ForgeEvents
 package import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
+package import ForgeWorkflows
 
 /// The JSON output of `diagnose`.
 package struct DiagnosisRecord: Codable, Sendable {
@@ -24,11 +24,9 @@ package struct DiagnosisRecord: Codable, Sendable {
 
   package var schema = 1
   package var status: StatusRecord
-  /// The known fault that matches the root cause.
   package var fault: Fault?
   /// The lines of the node's systemd journal that support the diagnosis.
   package var journal: [String]
-  /// The last lines of the VM's console.
   package var console: [String]
   /// The results of `--trial`.
   package var trial: [TrialEntry]?

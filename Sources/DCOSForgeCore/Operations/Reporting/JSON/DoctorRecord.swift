@@ -1,6 +1,6 @@
-package import DCOSForgeCore
 import ForgeHealth
 import ForgeModel
+package import ForgeWorkflows
 
 /// The JSON output of `doctor`.
 package struct DoctorRecord: Codable, Sendable {
@@ -13,7 +13,6 @@ package struct DoctorRecord: Codable, Sendable {
     package var evidence: String
     /// The advice, which is empty if nothing is wrong.
     package var fix: String
-    /// The shell commands that fix the problem.
     package var commands: [String]
     /// An ID for `explain`.
     package var knownFault: String?

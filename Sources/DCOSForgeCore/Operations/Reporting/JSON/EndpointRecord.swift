@@ -7,7 +7,6 @@ package struct EndpointRecord: Encodable, Sendable {
     package var url: String
     /// Whether the web UI responded, or nil if it was not probed.
     package var answers: Bool?
-    /// The HTTP status code.
     package var http: Int?
     /// A description of the probe's result.
     package var seen: String?

@@ -1,6 +1,6 @@
-package import DCOSForgeCore
 import ForgeHealth
 package import ForgeModel
+package import ForgeWorkflows
 
 /// The JSON output of `exec`.
 package struct ExecRecord: Encodable, Sendable {
@@ -8,7 +8,6 @@ package struct ExecRecord: Encodable, Sendable {
     package var node: String
     /// Either `exited` or `signalled`, or why the command did not finish, such as `timeout`.
     package var outcome: String
-    /// The command's exit status.
     package var status: Int32?
     package var signal: String?
     package var output: String?
@@ -26,7 +25,6 @@ package struct ExecRecord: Encodable, Sendable {
   /// The results, in the order of the cluster file.
   package var nodes: [Node]
 
-  /// Creates a record from `results` that are in the order of `nodes`.
   package init(
     _ command: String, _ nodes: [NodeSpec], _ results: [Result<CommandResult, ForgeError>]
   ) {
@@ -62,7 +60,6 @@ package struct CopyRecord: Encodable, Sendable {
     /// The destination path.
     package var path: String?
     package var bytes: Int64?
-    /// The error message, if the copy failed.
     package var fault: String?
     /// An ID for `explain`.
     package var knownFault: String?
@@ -72,7 +69,6 @@ package struct CopyRecord: Encodable, Sendable {
   /// One result per node, in the order given.
   package var files: [File]
 
-  /// Creates a record from `results` that are in the order of `nodes`.
   package init(_ nodes: [NodeSpec], _ results: [Result<Copy.Copied, ForgeError>]) {
     files = zip(nodes, results).map { node, result in
       switch result {

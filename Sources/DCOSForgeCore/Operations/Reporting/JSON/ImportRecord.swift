@@ -1,5 +1,5 @@
-package import DCOSForgeCore
 package import ForgeModel
+package import ForgeWorkflows
 
 /// The JSON output of `import`.
 package struct ImportRecord: Encodable, Sendable {

@@ -1,6 +1,6 @@
-package import DCOSForgeCore
 import ForgeModel
 import ForgeNodeProtocol
+package import ForgeWorkflows
 
 /// The JSON output of `recover-installer`.
 package struct InstallerRecord: Encodable, Sendable {
@@ -14,8 +14,7 @@ package struct InstallerRecord: Encodable, Sendable {
   var node: String
   var comparedWith: String?
   var packages: [String]
-  /// The files, as `PACKAGE/PATH`, that differ between `node` and `comparedWith` or were modified
-  /// on both.
+  /// The files (`PACKAGE/PATH`) that differ on `node` and `comparedWith` or were modified on both.
   var changed: [String]
   /// The package files that were left out, because the node had generated them for itself.
   var leftOut: [String]

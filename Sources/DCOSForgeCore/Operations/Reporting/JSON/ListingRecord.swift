@@ -65,7 +65,6 @@ package struct ServiceListingRecord: Encodable, Sendable {
   package var cluster: String
   /// The address of the leading Mesos master.
   package var leader: String
-  /// The services, sorted by name.
   package var services: [Service]
 
   package init(_ spec: ClusterSpec, _ listing: ServicesReport) {

@@ -43,7 +43,6 @@ package struct LogRecord: Codable, Hashable, Sendable {
     return data.map { String(decoding: $0, as: UTF8.self) } ?? "{}"
   }
 
-  /// Formats microseconds since the Unix epoch as ISO 8601, with six fractional digits.
   static func iso(_ microseconds: Int64) -> String {
     let (seconds, micro) = microseconds.quotientAndRemainder(dividingBy: 1_000_000)
     let rest = String(micro)

@@ -21,7 +21,6 @@ package struct PlanRecord: Codable, Sendable {
     package var requires: [String]
     /// The steps that must finish first, successfully or not.
     package var after: [String]
-    /// The step's timeout.
     package var limitMilliseconds: Int64
 
     enum CodingKeys: String, CodingKey {

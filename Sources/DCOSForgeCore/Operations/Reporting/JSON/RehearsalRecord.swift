@@ -3,8 +3,8 @@ package import ForgeEvents
 package import ForgeModel
 import ForgePlanning
 package import ForgeRehearsal
-import ForgeSimulation
 import ForgeSupport
+import ForgeWorld
 internal import FoundationEssentials
 
 /// The JSON output of one simulation run of `rehearse`.
@@ -57,7 +57,6 @@ package struct RehearsalRecord: Codable, Sendable {
   package var seed: UInt64
   /// The cluster's initial state: `nothing` or `healthy`.
   package var beginning: String
-  /// The injected faults.
   package var faults: [String]
   /// How the simulation interrupts its first run.
   package var interruption: String?

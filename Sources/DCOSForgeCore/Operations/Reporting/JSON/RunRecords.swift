@@ -74,7 +74,6 @@ package struct TimelineRecord: Codable, Sendable {
     package var endedMilliseconds: Int64
     /// How much later the step could have finished without delaying the run.
     package var slackMilliseconds: Int64
-    /// Whether the step is on the critical path.
     package var critical: Bool
     /// How much longer the step took than in the compared run, if that run had it.
     package var differenceMilliseconds: Int64?

@@ -2,7 +2,6 @@ import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
-/// The snapshots of a cluster, for JSON output.
 package struct SnapshotsRecord: Encodable, Sendable {
   package struct Snapshot: Encodable, Sendable {
     package var name: String

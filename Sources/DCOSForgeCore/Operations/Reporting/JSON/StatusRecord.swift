@@ -31,7 +31,6 @@ package struct StatusRecord: Codable, Sendable {
     package var components: [Component]
   }
 
-  /// The component that is the most likely root cause.
   package struct Cause: Codable, Sendable {
     package var node: String
     package var component: String

@@ -1,10 +1,10 @@
-package import DCOSForgeCore
 import ForgeDCOS
 import ForgeEvents
 package import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
+package import ForgeWorkflows
 
 /// The text output of `diagnose`.
 package struct DiagnosisText: Sendable {
@@ -115,13 +115,14 @@ package struct DiagnosisText: Sendable {
   /// Returns a command that fixes the root cause, or else one that helps to investigate it.
   func next(_ cause: HealthCause) -> String {
     let hasLogs = LogSource.names.contains(cause.component.rawValue)
+    let other: ArgumentList =
+      spec.node(cause.node)?.existing == nil ? "doctor" : ["ssh", cause.node]
     let fallback = AdvisedCommand.dcosforge(
-      hasLogs ? ["logs", cause.node, "--component", cause.component.rawValue] : "doctor")
+      hasLogs ? ["logs", cause.node, "--component", cause.component.rawValue] : other)
     return (diagnosis.next.first?.command ?? diagnosis.fault?.command ?? fallback).description
   }
 }
 
-/// A known fault as `explain` describes it.
 package struct KnownFaultText: Sendable {
   private let fault: KnownFault
 

@@ -1,7 +1,7 @@
-package import DCOSForgeCore
 import ForgeHealth
 import ForgeModel
 import ForgeSupport
+package import ForgeWorkflows
 
 /// The results of `doctor` as a report or a shell script.
 package struct DoctorText: Sendable {

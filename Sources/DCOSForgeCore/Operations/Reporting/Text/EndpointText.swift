@@ -1,8 +1,8 @@
-import DCOSForgeCore
 package import ForgeDCOS
 import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
+import ForgeWorkflows
 
 /// A table of the cluster's web UIs.
 package struct EndpointText: Sendable {

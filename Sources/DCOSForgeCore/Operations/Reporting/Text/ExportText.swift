@@ -12,7 +12,6 @@ package struct ExportText: Sendable {
     self.directory = directory
   }
 
-  /// The note that `export` prints to standard error, whatever the output format.
   package static let secretsNote =
     "note: the files may contain secrets, so they have mode 0600 and their directories 0700"
 

@@ -27,7 +27,6 @@ package struct FindingText: Sendable {
     return [head] + quote(finding, colour) + hint
   }
 
-  /// Returns the finding's source line, with a caret under its column.
   private func quote(_ finding: Finding, _ colour: String) -> [TerminalText] {
     guard let position = finding.position, let line = finding.sourceLine else { return [] }
     let number = String(position.line)

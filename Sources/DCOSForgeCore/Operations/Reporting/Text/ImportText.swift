@@ -1,8 +1,8 @@
-package import DCOSForgeCore
 import ForgeConfiguration
 import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
+package import ForgeWorkflows
 
 /// The text output of `import`.
 package struct ImportText: Sendable {

@@ -54,15 +54,13 @@ package struct LiveBoard: Sendable {
   private var rows: [NodeName?: Row] = [:]
   private let order: [NodeName?]
   private let stages: [Stage]
-  /// Each step's index in the plan, which lists first the step with the longest chain of work after
-  /// it.
+  /// Each step's index in the plan, in which the longest chain of remaining work comes first.
   private let places: [StepID: Int]
   private var total = 0
   private var ended = 0
   private var isStopping = false
   /// The latest progress message of each running step, newest last.
   private var words: [(id: StepID, text: String)] = []
-  /// The estimated duration of the run.
   private let expected: Duration?
 
   private static let minimumHeightForHeader = 6
@@ -118,8 +116,7 @@ package struct LiveBoard: Sendable {
 
   // MARK: drawing
 
-  /// Renders the board to fit the terminal, because a line that has scrolled away cannot be
-  /// redrawn.
+  /// Renders the board to fit the terminal, as a line that scrolls away cannot be redrawn.
   package func lines(
     width columns: Int, height: Int, elapsed: Duration, style: TextStyle
   ) -> [TerminalText] {
@@ -193,7 +190,6 @@ package struct LiveBoard: Sendable {
     return places.prefix(max(1, room - 1)).sorted().map { rows[$0] }
   }
 
-  /// The board's columns, fitted to the width of the terminal.
   private struct Layout {
     let label: Int
     let columns: [(stage: Stage, name: String)]
@@ -254,7 +250,6 @@ package struct TextStyle: Sendable {
   func dim(_ text: String) -> TerminalText { paint(text, "2") }
   func red(_ text: String) -> TerminalText { paint(text, "31") }
   func green(_ text: String) -> TerminalText { paint(text, "32") }
-  /// Returns the text in the color that `number` selects.
   func tinted(_ text: String, _ number: Int) -> TerminalText {
     paint(text, ["36", "32", "33", "35", "34", "96"][number % 6])
   }

@@ -2,8 +2,7 @@ import ForgeModel
 import ForgeSupport
 
 extension ClusterSpec {
-  /// Replaces the node's name and address with placeholders, so that nodes' messages can be
-  /// compared.
+  /// Replaces the node's name and address with placeholders, to compare nodes' messages.
   func generalized(_ text: String, of name: NodeName?) -> String {
     guard let name else { return text }
     let address = node(name).map { text.replacingWord("\($0.address)", with: "ADDRESS") }
@@ -22,8 +21,7 @@ extension ClusterSpec {
 }
 
 extension String {
-  /// Replaces whole words only, so that `n1` does not match within `n10`, nor `10.0.0.1` within
-  /// `10.0.0.13`.
+  /// Replaces whole words only, so that `10.0.0.1` does not match within `10.0.0.13`.
   fileprivate func replacingWord(_ word: String, with other: String) -> String {
     var text = ""
     var rest = self[...]

@@ -7,7 +7,6 @@ package struct ParameterText: Sendable {
 
   package init(_ parameter: GenconfParameter) { self.parameter = parameter }
 
-  /// The lines that `explain` prints.
   package var lines: [String] {
     var lines = ["\(parameter.name): \(parameter.meaning)", ""]
     lines.append("  type      \(parameter.kind.rawValue)")
@@ -51,7 +50,6 @@ package struct ParameterText: Sendable {
     return found.map { "from \($0.from): \($0.text)" }
   }
 
-  /// Whether and how a changed value can be applied to running nodes.
   private var change: String {
     switch ParameterChange.of(parameter.name) {
     case .documented: "in place"

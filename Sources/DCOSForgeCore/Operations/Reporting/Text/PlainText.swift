@@ -45,7 +45,6 @@ package struct PlainText: Sendable {
     }
   }
 
-  /// Returns the line for what a running step does or waits for.
   package func line(_ status: String, of id: StepID, at elapsed: Duration) -> String {
     Self.head(elapsed) + label(id) + "… " + status
   }
@@ -132,7 +131,6 @@ package struct PlainFilter: Sendable {
 }
 
 extension ForgeError {
-  /// The lines that follow the error's summary.
   package var detailLines: [String] {
     observed.split(whereSeparator: \.isNewline).map(String.init) + adviceLines
   }

@@ -109,7 +109,6 @@ package struct PlanText: Sendable {
     return reasons
   }
 
-  /// The last line, which counts the plan's changes and checks, or its refusals.
   package var summary: String {
     guard plan.refusals.isEmpty else {
       let way =

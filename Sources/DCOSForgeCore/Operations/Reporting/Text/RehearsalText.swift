@@ -3,8 +3,8 @@ import ForgeEngine
 package import ForgeModel
 import ForgePlanning
 package import ForgeRehearsal
-import ForgeSimulation
 import ForgeSupport
+import ForgeWorld
 
 /// The text output of one simulation run of `rehearse`.
 package struct RehearsalText: Sendable {
@@ -200,7 +200,6 @@ extension SeedSummaryText {
 }
 
 extension SimulationRun.CommandRun {
-  /// How the run ended, in a word or two.
   var phrase: String {
     switch ending {
     case .killed: "killed"

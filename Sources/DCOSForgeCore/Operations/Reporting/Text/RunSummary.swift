@@ -120,7 +120,6 @@ package struct RunSummary: Sendable {
     }
   }
 
-  /// One table of the failed checks of all nodes, followed by their advice.
   private var findingLines: [String] {
     let errors = report.records.compactMap(\.failure).filter { !$0.findings.isEmpty }
     guard !errors.isEmpty else { return [] }

@@ -36,7 +36,6 @@ package struct SharedFailure: Sendable {
 
   var first: ForgeError { members[0].error }
 
-  /// The affected nodes, or none for a cluster-wide failure.
   var nodes: [NodeName] { members.compactMap(\.node) }
 
   /// The failed step with its nodes, such as `time lxb00[1-3]`.
@@ -53,7 +52,6 @@ package struct SharedFailure: Sendable {
 
   var summary: String { shared(\.summary) }
 
-  /// The subject and summary, for an error that does not belong to a step.
   package var headline: String {
     let subject = members.count > 1 ? nodes.nodeSet : first.subject
     return subject.isEmpty ? summary : "\(subject): \(summary)"
@@ -90,7 +88,6 @@ package struct SharedFailure: Sendable {
 }
 
 extension ForgeError {
-  /// Returns a key that is equal for errors that are reported together.
   func groupingKey(on node: NodeName, in spec: ClusterSpec) -> [String] {
     ([subject, summary] + adviceLines).map { spec.generalized($0, of: node) }
   }

@@ -18,8 +18,7 @@ package struct StatusText: Sendable {
     self.health = health
   }
 
-  /// The most node columns in the check matrix. For a larger cluster, it shows only unhealthy
-  /// nodes.
+  /// The most node columns in the check matrix. A larger cluster shows only unhealthy nodes.
   static let matrixLimit = 10
 
   /// The progress of an `up` that is creating the cluster.
@@ -56,7 +55,6 @@ package struct StatusText: Sendable {
     }
   }
 
-  /// The verdict, preceded by notes that may explain it.
   var closingLines: [String] {
     let note =
       health.run.map { "note: \($0.command.printable) is running (\($0))" }
@@ -144,7 +142,6 @@ package struct StatusText: Sendable {
       ? [] : ["drift: changed outside dcosforge; to keep it, \(spec.driftAdvice):"] + lines
   }
 
-  /// The root cause, other failures, the checks that they block, warnings and ignored checks.
   private var causes: [String] {
     var cause: [String] = []
     var own: [Finding] = []

@@ -179,7 +179,6 @@ enum RunEndingText {
   }
 }
 
-/// A table of all recorded runs.
 package struct HistoryText: Sendable {
   private let history: RunHistory
 
@@ -205,7 +204,6 @@ package struct HistoryText: Sendable {
 }
 
 extension PastRun {
-  /// The number of steps that changed something.
   package var changes: Int {
     events.count { event in
       if case .stepFinished(_, .changed) = event.kind { true } else { false }

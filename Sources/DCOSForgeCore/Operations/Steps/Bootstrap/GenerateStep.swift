@@ -68,8 +68,8 @@ struct GenerateStep: Step {
     return report.changed ? .changed("generated DC/OS \(version)") : .unchanged("already generated")
   }
 
-  /// Returns the configuration that most `referenceNodes` run, so that one manual edit does not
-  /// count. Returns nil if none runs the wanted version: the cluster is new, or the installer was
+  /// Returns the configuration that most `referenceNodes` run, so that a manual edit is outvoted.
+  /// Nil means that none runs the wanted version: the cluster is new, or the installer was
   /// recovered from another.
   private func proof(
     _ context: StepContext

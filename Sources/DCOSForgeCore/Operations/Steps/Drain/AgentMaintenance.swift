@@ -29,7 +29,6 @@ struct AgentMaintenance {
     }
   }
 
-  /// Polls the leader's entry for the agent, and acts on it as `decide` says.
   private func transition(
     failure: String, _ context: StepContext,
     decide: (AgentsReport.Agent) async -> AgentTransition.Action

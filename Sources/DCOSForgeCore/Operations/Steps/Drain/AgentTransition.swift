@@ -11,9 +11,8 @@ import ForgeSupport
 struct AgentTransition {
   let agent: NodeName
   let address: IPv4Address
-  /// The summary of the error if the transition fails.
   let failure: String
-  /// The advice to append to that error.
+  /// The advice to append to the error if the transition fails.
   var alternative = ""
   /// Whether a drain is recorded in the VM's metadata, so that a later run reactivates the agent.
   var recordsDrain = false
@@ -25,7 +24,6 @@ struct AgentTransition {
     case fail(ForgeError)
   }
 
-  /// What a transition is waiting for, and what the operator can do about it.
   struct Blocker {
     var status: String
     var advice: String

@@ -49,9 +49,8 @@ struct DrainStep: Step {
     return outcome
   }
 
-  /// Polls the leader's entry for a departing agent, and acts on it as `decide` says. `decide`
-  /// receives nil if Mesos has forgotten the agent. An error suggests the `wipe` options in
-  /// `options` for skipping the drain.
+  /// Polls the leader's entry for a departing agent, which is nil if Mesos has forgotten it. An
+  /// error suggests the `wipe` options in `options` for skipping the drain.
   func runTransition(
     _ address: IPv4Address, _ context: StepContext, skippedBy options: ArgumentList = "--force",
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action

@@ -8,18 +8,17 @@ import ForgePorts
 import ForgeSupport
 
 /// The persistent volumes of an agent whose disks the run erases. Marathon waits forever for such a
-/// volume, and starts no other instance, unless it is told to release it
-/// (`docs/docs/persistent-volumes.md` of Marathon). It needs no telling only from DC/OS 1.13 on,
-/// and only for a task that was still running when its agent was marked gone.
+/// volume, and starts no other instance, unless it is told to release it (Marathon's
+/// `docs/docs/persistent-volumes.md`). From DC/OS 1.13 on it does so by itself, but only for a task
+/// that was still running when its agent was marked gone.
 struct LostVolumes {
   let node: NodeName
   let address: IPv4Address
-  /// The agent's Mesos ID.
   var agentID: String?
 
-  /// The time for which the masters are asked in turn, which outlasts an election of Marathon.
+  /// The time for which the masters are asked in turn, which outlasts a Marathon election.
   private static let timeout = Duration.seconds(45)
-  /// The same limit if the answer only makes a warning more exact.
+  /// The timeout for an answer that only makes a warning more exact.
   private static let adviceTimeout = Duration.seconds(10)
 
   /// Has Marathon release the plan's volumes of an agent that is marked gone. `entry` is the agent
@@ -64,7 +63,7 @@ struct LostVolumes {
       warnings: warnings + advice(for: stuck, context))
   }
 
-  /// Returns the warnings for an agent that is not marked gone, and releases nothing.
+  /// Returns the warnings for an agent that is not marked gone.
   func advice(_ context: StepContext) async throws(ForgeError) -> [String] {
     guard agentID != nil || !listedVolumes(context).isEmpty else { return [] }
     let instances = try await ask(for: Self.adviceTimeout, context) {
@@ -107,7 +106,6 @@ struct LostVolumes {
       })
   }
 
-  /// Returns the first answer that `query` gets from the masters, or nil if none comes in time.
   private func ask(
     for limit: Duration, _ context: StepContext,
     _ query: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> [ResidentInstance]

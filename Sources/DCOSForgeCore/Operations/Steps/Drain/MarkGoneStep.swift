@@ -28,8 +28,7 @@ struct MarkGoneStep: Step {
       : .unchanged("not marked gone", warnings: warnings)
   }
 
-  /// Records in the VM's metadata that the agent is gone, so that `wipe --undo` knows it cannot
-  /// rejoin.
+  /// Records that the agent is gone, so that `wipe --undo` knows it cannot rejoin.
   private func record(_ agent: FormerAgent, _ context: StepContext) async throws(ForgeError) {
     var metadata = agent.metadata
     metadata.pending.insert(.gone)
@@ -44,7 +43,6 @@ struct MarkGoneStep: Step {
     }
   }
 
-  /// Marks the agent gone, and waits until the Mesos leader stops listing it.
   private func markGone(
     _ metadata: VMMetadata, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {

@@ -79,8 +79,7 @@ struct RecordedAgent {
     }
   }
 
-  /// Marks the agents of kept disks gone. A failure is a warning, so that the disks can still be
-  /// erased.
+  /// Marks the agents of kept disks gone. A failure only warns, so the disks can still be erased.
   static func markGone(
     _ vmMetadata: [VMMetadata], _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {

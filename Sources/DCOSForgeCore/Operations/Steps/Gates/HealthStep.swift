@@ -17,9 +17,9 @@ struct HealthStep: Step {
 
   /// A short interval, so that the run finishes soon after the last component becomes healthy.
   private static let maxInterval = Duration.seconds(10)
-  /// How often the failed services of one node are run again.
+  /// The most times that the failed services of one node are run again.
   private static let maxReruns = 3
-  /// The maximum number of failures of ignored checks in the outcome.
+  /// The most failures of ignored checks that the outcome lists.
   private static let maximumShownFindings = 5
 
   /// The states that a healthy node disproves: an agent that Mesos has accepted is not gone.

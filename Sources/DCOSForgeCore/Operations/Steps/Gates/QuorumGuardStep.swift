@@ -47,8 +47,7 @@ struct QuorumGuardStep: Step {
     }
   }
 
-  /// Returns whether the masters may have formed an ensemble, assuming so if a hypervisor is
-  /// unreachable.
+  /// Returns whether an ensemble may have formed, which is assumed if a hypervisor is unreachable.
   private func mayHaveFormedEnsemble(_ context: StepContext) async -> Bool {
     let blueprint = context.blueprint
     let hypervisors = context.forge.hypervisors

@@ -7,8 +7,7 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// A poll of the masters that one step makes for all, because a hundred at once would overload
-/// them.
+/// A poll of the masters that steps share, because a hundred at once would overload them.
 struct SharedPoll {
   fileprivate var isPolling = false
   fileprivate var passed: Moment?
@@ -20,7 +19,6 @@ struct SharedPoll {
 }
 
 extension StepContext {
-  /// Waits until the other masters, if any, would keep the quorum without `master`.
   func guardQuorum(without master: NodeSpec, before action: String) async throws(ForgeError) {
     let masters = spec.nodes(.master)
     guard master.role == .master, masters.count > 1 else { return }

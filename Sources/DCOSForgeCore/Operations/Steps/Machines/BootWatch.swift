@@ -76,7 +76,6 @@ struct BootWatch {
     "Reached target basic.target", "Switch Root", "Switching root", " login:",
   ]
 
-  /// Returns why the last boot in the console output failed, with the lines that show it.
   static func failure(in console: String) -> (cause: String, excerpt: String)? {
     let lines = console.split(separator: "\n")
     let last = lines.last ?? ""

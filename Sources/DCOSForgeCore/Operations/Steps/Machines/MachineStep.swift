@@ -175,7 +175,6 @@ struct MachineStep: Step {
     return .changed("started with a new system disk")
   }
 
-  /// Defines and starts a VM over the node's kept disks.
   private func define(
     _ domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {

@@ -95,8 +95,7 @@ struct PreparedLayerStep: Step {
       ? [] : ["the layer has no staged packages, so each node unpacks its own: \(report.detail)"]
   }
 
-  /// Deletes a layer, its `.sealed` marker first, so that no disk is created on a partly deleted
-  /// one.
+  /// Deletes a layer, its `.sealed` marker first, so that no disk is created on a partial layer.
   private func delete(_ disk: String, _ context: StepContext) async throws(ForgeError) {
     for name in PreparedLayer.volumes(of: disk).reversed() {
       try await context.gate.erase(volume(name, context))

@@ -128,7 +128,8 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Grows the disks of a VM that is off, and creates added data disks, but never one that it had.
+  /// Grows the disks of a VM that is off, and creates added data disks. It never recreates a data
+  /// disk that the VM had before.
   func growDisks(
     of domain: DomainDefinition, for node: NodeSpec, from old: VMMetadata?
   ) async throws(ForgeError) {
@@ -173,7 +174,6 @@ final class Provisioner: Sendable {
       volume, in: identity.poolName, from: content, progress: progress)
   }
 
-  /// Applies `change` to the metadata of the nodes' VMs, and writes only what changed.
   func updateMetadata(
     of nodes: [NodeSpec], _ change: (inout VMMetadata) -> Void
   ) async throws(ForgeError) {
@@ -223,8 +223,7 @@ final class Provisioner: Sendable {
 
   // MARK: deleting
 
-  /// Undefines a VM that is off, after saving in the pool what only its metadata knows of its
-  /// disks.
+  /// Undefines a VM that is off, after saving what its metadata says of its disks in the pool.
   func undefineKeepingDisks(_ vm: VM) async throws(ForgeError) {
     let host = vm.record.hypervisor
     try await recordDataPools(of: vm.metadata, on: host)
@@ -258,8 +257,7 @@ final class Provisioner: Sendable {
     }
   }
 
-  /// Erases disks, with the seed image and console logs of each system disk. `vm` is nil for kept
-  /// disks.
+  /// Erases disks, with each system disk's seed and console logs. `vm` is nil for kept disks.
   func erase(_ disks: [VolumeID], of vm: VM?) async throws(ForgeError) {
     // The pool is redefined here, because a plan that erases kept disks may have no `pool` step.
     for host in Set(disks.map(\.hypervisor)).sorted() where vm == nil {
@@ -346,7 +344,6 @@ extension ForgeError {
       disposition: .final)
   }
 
-  /// Returns the error for a VM or disk that has changed since planning.
   static func stalePlan(
     _ summary: String = "the VM changed after planning", on node: NodeName
   ) -> ForgeError {

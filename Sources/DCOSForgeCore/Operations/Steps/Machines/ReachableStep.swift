@@ -10,8 +10,7 @@ import ForgeSupport
 /// A step that waits for an SSH login with the expected host key, and for cloud-init to finish.
 struct ReachableStep: Step {
   let node: NodeSpec
-  /// Whether the plan trusts the VM's metadata that the node is installed, which this step
-  /// verifies.
+  /// Whether the node is installed according to its VM's metadata, which this step verifies.
   var isAssumedInstalled = false
 
   private static let loginInterval = PollInterval.backoff(
@@ -20,8 +19,7 @@ struct ReachableStep: Step {
   private static let existingMachineTimeout = Duration.seconds(60)
   /// The time before the step's deadline that is reserved for reading the VM's console.
   private static let consoleReadReserve = Duration.seconds(2)
-  /// The wait for Docker, which starts about a minute after sshd and cloud-init on an emulated
-  /// node.
+  /// The wait for Docker, which starts about a minute after sshd and cloud-init under emulation.
   private static let dockerTimeout = Duration.seconds(120)
   /// The wait for nginx to listen after Docker reports its container as running.
   private static let nginxTimeout = Duration.seconds(10)

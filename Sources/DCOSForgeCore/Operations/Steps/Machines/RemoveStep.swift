@@ -7,8 +7,8 @@ import ForgePorts
 import ForgeSupport
 
 /// A step that removes a node's VM, and keeps its disks unless they are in `disks`. A wipe takes
-/// hold of the node here, once the VM is off. The domain is undefined last, because its metadata
-/// tells a later run that the removal is unfinished.
+/// hold of the node here, once the VM is off. The domain is undefined last, because its
+/// metadata tells a later run that the removal is unfinished.
 struct RemoveStep: Step {
   let node: NodeSpec
   let disks: [VolumeID]

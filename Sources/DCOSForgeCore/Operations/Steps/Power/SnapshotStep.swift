@@ -8,7 +8,6 @@ import ForgeSupport
 /// A step that creates, reverts to or deletes the libvirt snapshot of each VM.
 struct SnapshotStep: Step {
   let action: SnapshotAction
-  /// The snapshot's name in libvirt.
   let name: String
   let losses: [Loss]
 

@@ -3,8 +3,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// A step that verifies that a node reaches its peers on other hypervisors, also with large
-/// packets.
+/// A step that verifies that small and large packets reach a node's peers on other hypervisors.
 struct ReachPeersStep: Step {
   let node: NodeSpec
 

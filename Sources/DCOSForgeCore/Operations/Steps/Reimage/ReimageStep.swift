@@ -47,7 +47,6 @@ struct ReimageStep: Step {
     return .changed("erased the system disk")
   }
 
-  /// Starts the VM if it is off, and stops its tasks.
   private func drain(_ context: StepContext) async throws(ForgeError) {
     do throws(ForgeError) {
       _ = try await StartStep(node: agent, appliesChanges: false).run(context)

@@ -9,8 +9,7 @@ import ForgePorts
 /// resynchronizes from them.
 struct ResyncZooKeeperStep: Step {
   let master: NodeSpec
-  /// Whether to wait for the other masters' quorum. It is false if they need this master to form
-  /// one.
+  /// Whether to wait for the other masters' quorum, which is false if they need this master.
   let awaitsQuorum: Bool
 
   /// The time in which an intact ZooKeeper responds after Exhibitor leaves its "latent" state.

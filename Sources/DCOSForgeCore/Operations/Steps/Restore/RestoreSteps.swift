@@ -88,7 +88,6 @@ extension StepContext {
     }
   }
 
-  /// Runs one part of a restore on a node, and returns text to append to the step's result.
   func restore(_ part: RestoreRequest.Part, on node: NodeSpec) async throws(ForgeError) -> String {
     let report = try await report(of: part, on: node)
     return (report.note.isEmpty ? "" : ": \(report.note)")

@@ -33,7 +33,7 @@ struct BackupStep: Step {
         + (missing.isEmpty ? "" : "; without \(missing)"))
   }
 
-  /// Creates a timestamped backup directory. Returns nil in a simulation, which writes no files.
+  /// Creates a timestamped directory, or returns nil in a simulation, which writes no files.
   static func createDirectory(_ forge: ForgeContext) throws(ForgeError) -> String? {
     guard let backups = forge.backups else { return nil }
     let now = Date(timeIntervalSince1970: Double(forge.clock.wallMilliseconds) / 1000)

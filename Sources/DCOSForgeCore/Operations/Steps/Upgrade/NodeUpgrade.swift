@@ -13,7 +13,6 @@ struct NodeUpgrade: Sendable {
       scripts: try scripts.get())
   }
 
-  /// Runs DC/OS's upgrade script and verifies the resulting version.
   func apply(
     on node: NodeSpec, showsProgress: Bool, _ context: StepContext
   ) async throws(ForgeError) -> UpgradeReport {

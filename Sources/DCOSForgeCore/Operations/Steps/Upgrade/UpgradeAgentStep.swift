@@ -108,8 +108,7 @@ struct UpgradeAgentStep: Step {
       note: "no further agent was changed", disposition: .final, code: .tasksLost)
   }
 
-  /// Returns whether the agent is deactivated or, if the leader cannot tell, whether this run
-  /// drains.
+  /// Returns whether the agent is deactivated or, if that is unknown, whether this run drains.
   private func mayBeDeactivated(_ context: StepContext) async -> Bool {
     guard context.spec.dcos.version.drainsAgents else { return false }
     for master in context.spec.nodes(.master) where !context.forge.stop.isRaised {

@@ -10,7 +10,6 @@ import ForgePlanning
 /// leaders come last, which avoids needless elections.
 struct UpgradeMastersStep: Step {
   let masters: [NodeSpec]
-  /// The installed DC/OS versions.
   let upgradesFrom: [DCOSVersion]
   let upgrade: NodeUpgrade
 
@@ -75,7 +74,6 @@ struct UpgradeMastersStep: Step {
     } ?? remaining[0]
   }
 
-  /// Returns why DC/OS must not be stopped on this master yet.
   private func blocker(
     of master: NodeSpec, _ health: ClusterHealth, _ context: StepContext
   ) async -> String? {

@@ -4,11 +4,9 @@ package import ForgePorts
 
 /// A terminal session on the serial console of a node's VM.
 package struct Attach: Sendable {
-  /// The reason why a session ended.
   package enum End: Sendable {
     /// A detachment with Ctrl-].
     case left
-    /// A stop of the VM.
     case stopped
   }
 

@@ -37,8 +37,7 @@ extension ClusterSpec {
     return found
   }
 
-  /// Returns whether Mesos could know the word, so that a mistyped name fails without asking a
-  /// master.
+  /// Returns whether Mesos could know the word, so that a typo fails without asking a master.
   private func mayBeKnownToMesos(_ word: String) -> Bool {
     // A Mesos master's ID is a UUID, and an agent's ID is that UUID followed by -S and a number
     // (Master::newSlaveId).

@@ -23,7 +23,7 @@ extension Copy {
     exec tar -x -p $keep -C "$1" -f -
     """
 
-  /// The number of bytes that are kept of the standard error of `tar` on a node.
+  /// The most bytes to keep of what `tar` on a node prints to standard error.
   private static let errorOutputLimit = 4096
 
   /// Copies a file or a directory to the nodes concurrently. A directory is not copied atomically:
@@ -55,12 +55,10 @@ extension Copy {
     return results
   }
 
-  /// Copies a file or a directory from a node.
-  ///
-  /// A directory appears atomically, at a destination that must not exist, and may contain only
-  /// directories, regular files and symbolic links. Its size is unknown in advance, so the transfer
-  /// stops after `limit` bytes: by default half the free space, because unpacking needs as much
-  /// again.
+  /// Copies a file or a directory from a node. A directory appears atomically, at a destination
+  /// that must not exist, and may contain only directories, regular files and symbolic links. Its
+  /// size is unknown in advance, so the transfer stops after `limit` bytes: by default half the
+  /// free space, because unpacking needs as much again.
   package func downloadAll(
     _ path: String, from node: NodeSpec, to target: String, timeout: Duration,
     limit: Int64? = nil, progress: @escaping Progress

@@ -38,7 +38,6 @@ package struct Copy: Sendable {
   let connections: NodeConnections
 
   package struct Copied: Hashable, Sendable {
-    /// The destination path.
     package var path: String
     /// The size of the file, or of a directory's archive.
     package var bytes: Int64
@@ -87,7 +86,6 @@ package struct Copy: Sendable {
     }
   }
 
-  /// Returns `path`, or `name` inside it if it is a directory on the node.
   func place(
     of name: String, at path: String, on node: NodeSpec, _ timeout: Duration
   ) async throws(ForgeError) -> String {
@@ -103,7 +101,6 @@ package struct Copy: Sendable {
     return try await connections.run(.shell(test), on: node, timeout: timeout).succeeded
   }
 
-  /// Returns the prefix that runs a command as root on the node.
   func sudo(on node: NodeSpec) -> String { keys.endpoint(node, ssh)?.sudo ?? "" }
 
   /// Copies a file from a node, into `target` if that is a directory or ends with a slash.
@@ -132,7 +129,6 @@ package struct Copy: Sendable {
     }
   }
 
-  /// Returns `target`, or a path inside it if it is a directory.
   static func place(of path: String, at target: String) -> String {
     var isDirectory = false
     _ = FileManager.default.fileExists(atPath: target, isDirectory: &isDirectory)

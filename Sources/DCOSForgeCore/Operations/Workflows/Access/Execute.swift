@@ -16,7 +16,6 @@ package struct Execute: Sendable {
 
   package struct Line: Sendable {
     package var node: NodeName
-    /// Whether the line was printed to standard error.
     package var isError: Bool
     /// The raw bytes, without the line terminator.
     package var bytes: [UInt8]

@@ -23,7 +23,6 @@ package struct Restore: Sendable {
       Request(.restore(restoration)), WantedCluster(spec: spec, keys: keys), context: context)
   }
 
-  /// Restores the backup and checks health, after passing the expected changes to `announce`.
   package func run(delegate: some RunDelegate, announce: ([String]) -> Void = { _ in }) async throws
     -> RunReport
   {

@@ -22,7 +22,7 @@ package struct AdoptImported: Sendable {
 
   private static let drifted = "was changed outside dcosforge, and the files lack that change"
 
-  /// Creates the command. Without `genconf`, a node's record never takes in a change made by hand.
+  /// Creates the command. Without `genconf`, no change made by hand is added to a node's record.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
   ) {
@@ -37,11 +37,9 @@ package struct AdoptImported: Sendable {
     package let plan: Plan
     fileprivate let records: [NodeName: Result<Adoption, ForgeError>]
 
-    /// The nodes to which `adopt` will write.
     package var nodes: [NodeName] { records.filter { (try? $1.get()) != nil }.keys.sorted() }
   }
 
-  /// Inspects all nodes without changing them.
   package func prepare() async throws(ForgeError) -> Prepared {
     if let unsupported = spec.unsupported { throw unsupported }
     let readings = await connections.closing { await connections.describe(spec.nodes) }

@@ -131,8 +131,7 @@ package struct Import: Sendable {
     for candidate in try await describe(uninspected) { members.add(listed: candidate) }
   }
 
-  /// Returns the agents that the Mesos leader lists, including those that it expects to
-  /// re-register.
+  /// Returns the agents that the Mesos leader lists or expects to re-register.
   private func agents(via masters: [Candidate], _ members: inout Membership) async -> [Candidate] {
     var cause = "no master is reachable"
     for master in masters where master.description != nil {

@@ -58,7 +58,6 @@ struct Membership {
     return named[index].take()
   }
 
-  /// Adds a node whose role and address come from the cluster's list of masters or agents.
   mutating func add(listed candidate: Candidate) {
     guard let address = candidate.address else { return }
     var candidate = candidate

@@ -11,13 +11,11 @@ struct Candidate: Sendable {
   var address: IPv4Address?
   var attributes: [String] = []
   var reading: Result<NodeDescription, ForgeError>?
-  /// The logins to try, in order.
   var logins: [OperatorLogin] = []
 
   var description: NodeDescription? { try? reading?.get() }
   var error: ForgeError? { if case .failure(let error)? = reading { error } else { nil } }
 
-  /// Returns the machine's short host name, or else a name derived from its role and address.
   func name(usingHostname: Bool = true) -> NodeName {
     let hostname = usingHostname ? description?.about.hostname ?? "" : ""
     return ImportedClusterFile.name(hostname: hostname, role: role, address: address)

@@ -13,7 +13,6 @@ package struct Reimport: Sendable {
   package private(set) var config: [UInt8]
   /// The new content of each changed file in `genconf/`, or nil for a file to delete.
   package private(set) var files: [String: [UInt8]?] = [:]
-  /// One line for each update to the local files.
   package private(set) var changes: [String] = []
   /// The settings that the operator has edited but not yet applied to the cluster.
   package private(set) var kept: [String] = []

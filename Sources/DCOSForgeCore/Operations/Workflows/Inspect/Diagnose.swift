@@ -12,7 +12,6 @@ package import ForgeRedaction
 /// An explanation of why a cluster is unhealthy, with the root cause, log lines and remedy.
 package struct Diagnosis: Sendable {
   package var health: ClusterHealth
-  /// The known fault that matches the root cause.
   package var fault: KnownFault?
   /// The journal entries that show the known fault, or else an excerpt around the last error.
   package var journal: [LogEntry]
@@ -53,14 +52,12 @@ package struct Diagnose: Sendable {
   private let hasDeadline: Bool
 
   private static let journalTimeout = Duration.seconds(20)
-  /// The number of recent journal lines to search for known faults.
   private static let journalLines = 300
   private static let zooKeeperDataFaultID = Problem.Kind.zooKeeperData.rawValue
   private static let timeServices = HealthComponent.clock.units(for: .master)
-  /// The most lines of the journal or the console that a diagnosis shows.
   static let shownLines = 8
 
-  /// Creates an investigation with `deadline` as the timeout for each node.
+  /// Creates an investigation in which each node has `deadline` to respond.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext,
     deadline: Duration? = nil, redaction: Redaction, isBuiltIn: Bool = false
@@ -79,7 +76,6 @@ package struct Diagnose: Sendable {
     if hasDeadline { await reader.read() } else { await reader.readWaitingForSlowServices() }
   }
 
-  /// Explains the root cause, from `health` if a run has just read it.
   package func run(reusing health: ClusterHealth? = nil) async -> Diagnosis {
     await reader.connections.closing {
       if let health { await diagnosis(of: health) } else { await diagnosis(of: await readHealth()) }
@@ -133,12 +129,33 @@ package struct Diagnose: Sendable {
 
   private func addressed(_ fault: KnownFault, to node: NodeSpec) async -> KnownFault {
     let identity = ClusterIdentity(spec)
-    var name = node.hypervisor
-    if spec.hypervisors.count > 1, let domains = try? await reader.context.hypervisors.domains() {
+    let isOutOfReach = fault.code == .libvirtOutOfReach
+    var fault = fault
+    var name = node.hypervisor ?? spec.hypervisors.first?.name
+    if spec.hypervisors.count > 1 || isOutOfReach {
+      let answers = await reader.context.hypervisors.onEach {
+        (name, hypervisor) async throws(ForgeError) in
+        try await hypervisor.domains(as: name)
+      }
+      let domains = answers.values.flatMap { (try? $0.get()) ?? [] }
       name = identity.domain(of: node.name, among: domains)?.record.hypervisor ?? name
+      for host in spec.hypervisors.reversed() where isOutOfReach {
+        guard case .failure(let error)? = answers[host.name] else { continue }
+        name = host.name
+        fault = Self.fault(of: error.redacted, else: fault)
+      }
     }
     return fault.addressed(
       to: node, domain: identity.domainName(node.name), uri: redaction.text(spec.uri(of: name)))
+  }
+
+  /// Returns what a hypervisor's own error says, which tells a dead link from a dead daemon.
+  private static func fault(of error: ForgeError, else general: KnownFault) -> KnownFault {
+    if let known = KnownFaults.of(error) { return known }
+    var fault = error.next.isEmpty ? general : general.advising(all: error.next)
+    fault.cause = error.summary
+    fault.command = error.next.compactMap(\.command).first ?? general.command
+    return fault
   }
 
   /// Adds the known fault that matches `cause`, and the log lines that show it, to `diagnosis`.

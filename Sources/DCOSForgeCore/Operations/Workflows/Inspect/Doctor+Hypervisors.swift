@@ -72,7 +72,6 @@ extension Doctor {
     return check
   }
 
-  /// Returns a warning if QEMU's user is known to be unable to open the KVM device.
   private func kvmDevice(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
     guard hypervisor.isLocal, let path = workstation.kvmDevice, let account = host.emulator,
       let hasACL = DirectoryInfo(path: path).deniesReadingOrWriting(to: account)

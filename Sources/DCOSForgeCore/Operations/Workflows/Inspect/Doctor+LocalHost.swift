@@ -3,7 +3,6 @@ import ForgeModel
 import ForgePlanning
 
 extension Doctor {
-  /// Checks a hypervisor for known faults if it runs on the workstation.
   func localFaults(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> [DoctorCheck] {
     guard hypervisor.isLocal else { return [] }
     func has(_ defect: Workstation.HostDefect) -> Bool { workstation.hostDefects.contains(defect) }

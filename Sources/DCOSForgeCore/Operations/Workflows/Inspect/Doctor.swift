@@ -9,7 +9,6 @@ import ForgeRedaction
 import ForgeState
 import ForgeSupport
 
-/// The result of one `doctor` check.
 package struct DoctorCheck: Hashable, Sendable {
   package var name: String
   /// The thing checked, such as a hypervisor, a path or the workstation.
@@ -19,7 +18,6 @@ package struct DoctorCheck: Hashable, Sendable {
   package var evidence: String
   /// The alternative ways to fix the problem.
   package var remedies: [Remedy] = []
-  /// An explanation that follows the remedies.
   package var note = ""
   /// The ID to pass to `dcosforge explain`.
   package var knownFault: String?
@@ -63,7 +61,6 @@ package struct Doctor: Sendable {
   let clock: any ForgeClock
   let workstation: Workstation
 
-  /// The subject of every check of the workstation.
   static let here = "this machine"
 
   /// Creates the checks. `root` contains the state directories of all clusters.
@@ -128,7 +125,6 @@ package struct Doctor: Sendable {
     }
   }
 
-  /// Checks the state directory, and returns the cluster's SSH keys if it passes.
   private func stateDirectory() -> (ClusterKeys?, DoctorCheck) {
     let path = "\(root)/\(spec.name)"
     do throws(ForgeError) {

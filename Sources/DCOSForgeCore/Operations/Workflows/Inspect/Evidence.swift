@@ -32,7 +32,6 @@ package struct Evidence: Sendable {
 
   package typealias LocalFile = (path: String, content: Result<String, ForgeError>)
 
-  /// The files from one node or hypervisor, and the reasons for any that are missing.
   private struct Part: Sendable {
     var files: [(path: String, text: String)] = []
     var gaps: [(path: String, reason: String)] = []

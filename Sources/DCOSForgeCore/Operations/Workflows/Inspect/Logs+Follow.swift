@@ -10,7 +10,6 @@ extension Logs {
   private static let pauses = (first: Duration.seconds(1), longest: Duration.seconds(15))
 
   /// Shows the existing logs sorted by time, and then follows each node until the task is canceled.
-  ///
   /// `say` receives status messages. An unreachable node is reported once and then retried where
   /// its log left off. Returns early only if every node has failed permanently, and throws if no
   /// node has the requested logs.
@@ -35,8 +34,7 @@ extension Logs {
     }
   }
 
-  /// Follows one node's journal and container log, first reading the existing ones if `known` is
-  /// nil.
+  /// Follows one node's logs, first reading the existing entries if `known` is nil.
   private func follow(
     _ node: NodeSpec, _ query: Query, from known: Snapshot?, _ redactor: LogRedactor,
     show: @escaping @Sendable ([LogEntry]) async -> Void, say: @escaping @Sendable (String) -> Void
@@ -151,7 +149,6 @@ private final class Exchange: Sendable {
   }
 }
 
-/// A reporter of each change in whether a node is reachable.
 private final class ReachabilityNotifier: Sendable {
   private let node: NodeName
   private let isUnreachable: Locked<Bool>

@@ -53,7 +53,6 @@ package struct Logs: Sendable {
       : LogSource.units(of: query.sources, for: node.role, spec.dcos.version)
   }
 
-  /// Reads the logs of all nodes concurrently. Throws if no node has the requested components.
   package func read(
     _ query: Query, on nodes: [NodeSpec]
   ) async throws(ForgeError) -> Report {

@@ -14,8 +14,7 @@ package struct Status: Sendable {
   /// A reader of `genconf/`, called only if a node's configuration may have drifted.
   package var genconf: @Sendable () -> GenconfFiles? = { nil }
 
-  /// Creates a reader. `deadline` is each node's timeout to connect and respond, by default
-  /// `limits.answer`.
+  /// Creates a reader. Each node has `deadline`, or `limits.answer`, to connect and respond.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil,
     isBuiltIn: Bool = false
@@ -30,7 +29,6 @@ package struct Status: Sendable {
     await reader.connections.closing { await health() }
   }
 
-  /// Reads the status repeatedly over the same connections, until `next` returns false.
   package func watch(_ next: (ClusterHealth) async throws -> Bool) async throws {
     try await reader.connections.closing {
       while try await next(await health()) {}

@@ -9,13 +9,10 @@ import ForgeSupport
 /// A wait until a cluster reaches a given state of health.
 package struct Wait: Sendable {
   package enum Goal: String, CaseIterable, Sendable {
-    /// The state in which every check on every node passes.
     case healthy
     /// The state in which ZooKeeper serves on every master, with exactly one leader.
     case quorum
-    /// The state in which every check on every master passes.
     case masters
-    /// The state in which every check on every agent passes.
     case agents
   }
 
@@ -55,10 +52,12 @@ package struct Wait: Sendable {
   ) async throws(ForgeError) -> ClusterHealth {
     let context = reader.context
     var shown = (status: "", at: context.clock.now)
+    // A pause as long as a slow reading would end a short wait early.
+    let isShort = deadline.since(shown.at) < .seconds(60)
     return try await reader.connections.closing { () async throws(ForgeError) in
       var watch = FaultWatch(reader.spec, connections: reader.connections, clock: context.clock)
       return try await context.poll(
-        until: deadline, every: .atLeast(.seconds(3)),
+        until: deadline, every: isShort ? .fixed(.seconds(3)) : .atLeast(.seconds(3)),
         { () async throws(ForgeError) in
           let health = await reader.read()
           guard !Task.isCancelled else { throw .stopped }

@@ -52,7 +52,6 @@ package struct WebCheck: Sendable {
 }
 
 extension HTTPResult {
-  /// Whether the page is available, which includes a redirect or a login prompt.
   package var isAvailable: Bool {
     status == 0 && ((200..<400).contains(http) || [401, 403].contains(http))
   }

@@ -30,8 +30,7 @@ package struct RecoverInstaller: Sendable {
   package var progress: @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
   package var warn: @Sendable (String) -> Void = { _ in }
 
-  /// The most files that a message lists. Files that need `--accept-risk` are always listed in
-  /// full.
+  /// The most files that a message lists, except for those that need `--accept-risk`.
   private static let maximumShownFiles = 20
 
   package init(

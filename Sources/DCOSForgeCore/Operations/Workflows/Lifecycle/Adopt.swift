@@ -50,7 +50,6 @@ package struct Adopt: Sendable {
     var hostKey: [UInt8]?
     /// Whether the state directory has both the VM's host key and its generation.
     var isInStateDirectory: Bool
-    /// Whether the metadata records the state directory's user key.
     var acceptsUserKey: Bool
 
     var isIncomplete: Bool { record.disposableDiskReason != nil }

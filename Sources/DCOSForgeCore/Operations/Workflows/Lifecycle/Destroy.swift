@@ -9,19 +9,16 @@ package struct Destroy: Sendable {
   private let identity: ClusterIdentity
   private let context: ForgeContext
   private let keepsImage: Bool
-  /// The keys without which the prompt cannot name the apps whose persistent volumes will be
-  /// erased.
+  /// The SSH keys, with which the prompt can name the apps that will lose persistent volumes.
   package var keys = ClusterKeys(userPublicLine: "", hosts: [:])
 
-  /// Creates the command. `keepingImage` keeps the pools with their base images and prepared
-  /// layers.
+  /// Creates the command. `keepingImage` keeps the pools with their base images and layers.
   package init(_ spec: ClusterSpec, context: ForgeContext, keepingImage: Bool = false) {
     self.identity = ClusterIdentity(spec)
     self.context = context
     self.keepsImage = keepingImage
   }
 
-  /// Returns a description of each object that would be removed.
   package func inventory() async throws(ForgeError) -> [String] {
     let observed = try await Observer.readHypervisorObjects(of: identity.spec, context)
     return context.hypervisors.names.flatMap { name in

@@ -52,7 +52,6 @@ struct PlanRunner: Sendable {
     return delegate.isPreapproved ? .allButErasures : .allButData
   }
 
-  /// Runs a confirmed plan while the delegate shows progress and handles Ctrl-C.
   func apply(_ prepared: PreparedRun, within consent: Consent) async throws -> RunReport {
     let report = try await delegate.supervise { show in
       try await execute(prepared, within: consent, show: show)
@@ -96,7 +95,7 @@ struct PlanRunner: Sendable {
     }
   }
 
-  /// Runs the steps, and returns their report with the nodes that a wipe has taken hold of.
+  /// Runs the steps, and returns their report with the nodes that a wipe took hold of.
   private func executeOnce(
     _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
   ) async throws(ForgeError) -> (RunReport, held: Set<NodeName>) {
@@ -123,8 +122,8 @@ struct PlanRunner: Sendable {
     return (report, commit.nodes)
   }
 
-  /// Reactivates the agents that a stopped or failed wipe has drained but not taken. After a kill,
-  /// the next `up`, `start` or `repair` does that.
+  /// Reactivates the agents that a stopped or failed wipe drained before it took hold of
+  /// them. After a kill, the next `up`, `start` or `repair` does that.
   private func reactivateUntouchedAgents(
     after report: RunReport, of prepared: PreparedRun, show: @Sendable (Plan) -> Void
   ) async -> [StepRecord] {

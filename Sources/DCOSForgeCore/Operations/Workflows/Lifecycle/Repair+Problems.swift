@@ -12,8 +12,7 @@ extension Repair {
   /// The most nodes whose journals one round reads.
   private static let diagnosedNodes = 10
 
-  /// Returns the problems, which are none only if the cluster is healthy, or nil if it does not
-  /// exist. Nothing is changed.
+  /// Returns the problems, which are none only if the cluster is healthy, or nil if it is absent.
   package func problems() async throws(ForgeError) -> [Problem]? {
     var repair = self
     return try await repair.findProblems(awaitingShutdowns: false)
@@ -100,14 +99,18 @@ extension Repair {
     if plan.hasChanges, plan.refusals.isEmpty {
       return [Problem(.unhealthy, on: node, seen: health.summary, .make)]
     }
-    let remedies = plan.refusals.first?.next ?? Self.manualRemedies(diagnoses) ?? [.run("diagnose")]
+    let manual = Self.manualRemedies(diagnoses)
+    var remedies = plan.refusals.first?.next ?? manual ?? [.run("diagnose")]
+    // What the operator does by hand needs no adoption.
+    if remedies.first?.command?.subcommand == "adopt", let manual, manual != remedies {
+      remedies = manual + remedies
+    }
     let seen = [health.summary] + plan.refusals.prefix(1).map(\.description)
     return [
       Problem(.unhealthy, on: node, seen: seen.joined(separator: "\n"), .byHand, next: remedies)
     ]
   }
 
-  /// Returns the remedies of the first diagnosis that does not advise `repair` again.
   private static func manualRemedies(_ diagnoses: [Diagnosis]) -> [Remedy]? {
     diagnoses.map(\.next).first { $0.first?.command != Remedy.repair.command }
   }
@@ -143,8 +146,8 @@ extension Repair {
   }
 
   /// Returns a problem for each node whose clock must be stepped. A difference from the workstation
-  /// alone counts only if NTP synchronizes it and the nodes are behind. If they are ahead, the
-  /// workstation may have been paused, which only makes a clock fall behind.
+  /// alone counts only if NTP synchronizes the workstation and the nodes are behind. If they are
+  /// ahead, the workstation may have been paused, which only makes a clock fall behind.
   private func clockProblems(_ health: ClusterHealth) -> [Problem] {
     let trustsWorkstation =
       wanted.workstation?.isClockSynchronised == true && health.isBehindWorkstation

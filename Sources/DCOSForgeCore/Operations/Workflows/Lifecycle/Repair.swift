@@ -125,7 +125,6 @@ package struct Repair: Sendable {
     }
   }
 
-  /// Returns the next round's plan and the problems that it repairs.
   private func nextRound(_ fresh: [Problem], among all: [Problem], _ delegate: (any RunDelegate)?)
     async throws(ForgeError) -> (PreparedRun, [Problem])
   {
@@ -152,8 +151,7 @@ package struct Repair: Sendable {
     return try await Workflow(request, wanted, context: context).prepare(reusing: observed)
   }
 
-  /// Returns whether stopped VMs must start first, because a combined plan would be refused or time
-  /// out.
+  /// Returns whether stopped VMs must start first, as a combined plan would be refused or time out.
   private func mustStartFirst(among problems: [Problem]) async throws(ForgeError) -> Bool {
     if problems.contains(where: { ![.start, .make].contains($0.resolution) }) { return true }
     return try await !workflow.prepare(reusing: observed).closeConnections().refusals.isEmpty

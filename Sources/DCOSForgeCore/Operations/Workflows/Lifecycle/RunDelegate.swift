@@ -36,8 +36,7 @@ package protocol RunDelegate: Sendable {
   /// Sets each node's generation to one more than the given one, on disk before returning.
   func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError)
 
-  /// Sets the nodes back to these generations, on disk before returning, and returns their SSH
-  /// keys.
+  /// Durably sets the nodes back to these generations, and returns their SSH keys.
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
   /// Executes `run` and displays its progress. `run` shows its plan before the first step starts.

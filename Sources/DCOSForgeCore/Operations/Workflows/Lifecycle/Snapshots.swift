@@ -49,7 +49,6 @@ package struct Snapshots: Sendable {
     try await updateKeys(name, delegate)
   }
 
-  /// Reverts every VM to the snapshot, and starts the VMs.
   package func restore(_ name: String, delegate: some RunDelegate) async throws {
     try await PlanRunner(context, delegate).run(try await prepare(.restore, name)).check()
     let key = Blueprint.userKeyPart(wanted.keys.userPublicLine)

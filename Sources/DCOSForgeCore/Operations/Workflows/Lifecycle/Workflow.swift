@@ -130,8 +130,7 @@ struct PreparedRun: Sendable {
     return plan
   }
 
-  /// Plans again with new VMs for nodes that nothing else can repair, for `up` and `repair` to
-  /// offer.
+  /// Plans again with new VMs for nodes that nothing else repairs, as `up` and `repair` offer.
   func replacingBrokenVMs(_ delegate: (any RunDelegate)?) async throws(ForgeError) -> PreparedRun {
     guard !plan.nodesNeedingNewVM.isEmpty, workflow.request.command != .wipe else { return self }
     await closeConnections()

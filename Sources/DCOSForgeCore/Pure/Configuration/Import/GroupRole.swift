@@ -7,8 +7,7 @@ struct GroupRole: Hashable {
   enum Certainty: Comparable {
     /// A generic name such as `nodes`, whose group may contain all machines.
     case anyNode
-    /// A name with "bootstrap", which is weak evidence because that node may also be a master or
-    /// agent.
+    /// A name with "bootstrap", which is weak evidence, as that node may also be a master or agent.
     case bootstrap
     case anyAgent
     case named

@@ -8,11 +8,9 @@ package struct ImportedClusterFile: Sendable {
   package let imported: ImportedSpec
   /// The nodes, with only those Mesos attributes that are valid in a cluster file.
   package private(set) var nodes: [NodeSpec] = []
-  /// A message for each attribute that was omitted as invalid.
   package private(set) var omissions: [String] = []
 
-  /// Creates the file. `title` is DC/OS's `cluster_name`, and `docker` the masters' docker-ce
-  /// version.
+  /// Creates the file. `title` is DC/OS's `cluster_name`, and `docker` the masters' Docker version.
   package init(
     title: String, _ imported: ImportedSpec, version: DCOSVersion, docker: String,
     nodes: [NodeSpec]
@@ -50,7 +48,6 @@ package struct ImportedClusterFile: Sendable {
       + ClusterFileText.yaml(settings.adding([.init(name: "nodes", value: .array(entries))]))
   }
 
-  /// Returns the short hostname if it is usable, or else a name from the role and address.
   package static func name(hostname: String, role: NodeRole, address: IPv4Address?) -> NodeName {
     let texts = [
       String(hostname.prefix { $0 != "." }),
@@ -64,7 +61,6 @@ package struct ImportedClusterFile: Sendable {
     return name
   }
 
-  /// Formats a node as a single-line item of `nodes`.
   package static func line(of node: NodeSpec, _ common: OperatorLogin) -> String {
     ClusterFileText.flow(entry(node, common))
   }

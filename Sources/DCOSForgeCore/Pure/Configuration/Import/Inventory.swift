@@ -72,7 +72,6 @@ package struct Inventory: Sendable {
 /// values that masters and agents use are validated. No message quotes a line of the file, because
 /// inventories contain passwords.
 struct InventoryReader {
-  /// The value of an Ansible variable and the line that sets it.
   struct Setting {
     var text: String
     var line: Int
@@ -99,7 +98,6 @@ struct InventoryReader {
     }
   }
 
-  /// The only variables that are read.
   private static let variables: Set<String> = [
     "ansible_host", "ansible_user", "ansible_port", "ansible_ssh_host", "ansible_ssh_user",
     "ansible_ssh_port",
@@ -148,7 +146,6 @@ struct InventoryReader {
     if warned.insert(text).inserted { warnings.append("\(file):\(line): \(text)") }
   }
 
-  /// Returns whether the variable is read, and warns about an unread one that affects the login.
   mutating func shouldRead(_ variable: String, line: Int) -> Bool {
     if let option = Self.unsupportedVariables[variable] {
       warn("\(variable) is not read; use \(option)", line: line)
@@ -282,8 +279,7 @@ struct InventoryReader {
     return found.map(\.host)
   }
 
-  /// Warns about hosts without a role. They are never contacted, as an inventory may list a whole
-  /// site.
+  /// Warns about hosts without a role. An inventory may list a whole site, so none is contacted.
   private mutating func warnOfHostsWithoutRole(besides known: Set<String>) {
     var named: Set<String> = []
     let skipped = entries.filter { entry in

@@ -7,7 +7,6 @@ extension InventoryReader {
     case hosts, vars, children
   }
 
-  /// The trimmed lines with their numbers, without blank lines and comments.
   private var statements: [(line: Int, text: Substring)] {
     source.lines.enumerated().compactMap { index, written -> (line: Int, text: Substring)? in
       let text = Self.stripped(written)
@@ -16,8 +15,7 @@ extension InventoryReader {
     }
   }
 
-  /// Whether the first statement looks like YAML or JSON. An INI host pattern never ends in a
-  /// colon.
+  /// Whether the first statement looks like YAML or JSON. No INI host pattern ends in a colon.
   var isYAML: Bool {
     guard let text = statements.first?.text else { return false }
     let word = text.prefix { !$0.isWhitespace }

@@ -20,7 +20,6 @@ package struct YAMLText: Sendable {
     lines.replaceSubrange(range, with: YAMLText(Array(text.utf8)).lines.map(withMatchingLineEnding))
   }
 
-  /// Replaces the text of a scalar in a top-level section.
   package mutating func set(_ key: String, in section: String, to text: String) {
     guard case .mapping(let pairs)? = entry(section)?.value.content,
       let value = pairs.last(where: { Self.name(of: $0) == key })?.value,
@@ -32,7 +31,6 @@ package struct YAMLText: Sendable {
       String(line[..<rest.startIndex]) + String(rest).replacing(old, with: text, maxReplacements: 1)
   }
 
-  /// Appends single-line items to a top-level list.
   package mutating func append(_ items: [String], to key: String) {
     guard let entry = entry(key),
       let first = lines[entry.lines].first(where: { $0.drop { $0 == " " }.hasPrefix("-") })
@@ -47,8 +45,7 @@ package struct YAMLText: Sendable {
     lines.first?.utf8.last == 0x0D ? line + "\r" : line
   }
 
-  /// Returns a top-level key's value and lines. Trailing comments and blanks belong to the next
-  /// key.
+  /// Returns a top-level key's value and lines, without trailing comments and blank lines.
   private func entry(_ key: String) -> (lines: Range<Int>, value: YAMLNode)? {
     guard case .mapping(let pairs)? = YAMLReader().read(bytes, file: "").documents.first?.content,
       let index = pairs.lastIndex(where: { Self.name(of: $0) == key })

@@ -22,7 +22,6 @@ package struct GenconfParameter: Sendable {
 
   package let name: String
   package let kind: Kind
-  /// The versions in which the parameter exists.
   package let span: GenconfSpan
   let origin: GenconfOrigin
   let use: GenconfUse
@@ -53,7 +52,6 @@ package struct GenconfParameter: Sendable {
     self.init(name, kind, origin, .always, in: span, rule: rule, meaning, advice)
   }
 
-  /// The accepted values in words, or an empty string if every value is accepted.
   package var ruleText: String { rule.text }
 
   /// Returns whether this version sets the parameter itself and rejects the operator's value.
@@ -64,7 +62,6 @@ package struct GenconfParameter: Sendable {
     }
   }
 
-  /// Returns whether the operator must set the parameter whenever this version reads it.
   package func isRequired(in version: DCOSVersion) -> Bool {
     if case .required = origin.chosen(for: version) { return true }
     return false
@@ -83,9 +80,7 @@ package struct GenconfParameter: Sendable {
 /// The source of a DC/OS parameter's value.
 indirect enum GenconfOrigin: Sendable {
   case required
-  /// A constant default.
   case preset(String)
-  /// A computed default.
   case computed(GenconfFormula)
   /// A constant that the operator must not set.
   case fixed(String)
@@ -105,13 +100,13 @@ indirect enum GenconfOrigin: Sendable {
 /// The condition under which DC/OS reads and validates a parameter.
 indirect enum GenconfUse: Sendable {
   case always
-  /// A use only to compute another parameter.
+  /// A parameter that is read only to compute another.
   case indirectly
-  /// A use only in cloud templates.
+  /// A parameter that only cloud templates read.
   case never
-  /// A use if all the conditions in at least one list are met.
+  /// A parameter that is read if all the conditions in at least one list are met.
   case when([[GenconfSwitch]])
-  /// A use only by DC/OS's SSH installer.
+  /// A parameter that only DC/OS's SSH installer reads.
   case ssh
   /// The use of the first span that contains the DC/OS version.
   case varying([(GenconfSpan, GenconfUse)])

@@ -12,12 +12,10 @@ package enum GenconfParameters {
     all.filter { $0.span.contains(version) }
   }
 
-  /// Returns the parameter with this name, regardless of the DC/OS version.
   package static func named(_ name: String) -> GenconfParameter? { byName[name] }
 
   private static let byName = Dictionary(all.map { ($0.name, $0) }) { first, _ in first }
 
-  /// Returns a known name that is close to a misspelled one.
   package static func nearest(to name: String) -> String? {
     ForgeSupport.nearest(to: name, among: all.map(\.name))
   }

@@ -11,8 +11,7 @@ struct PyYAMLDialect {
 
   init(version: DCOSVersion) { self.allowsFlowColon = GenconfSpan.v2_2.contains(version) }
 
-  /// The most times to insert a space between a colon and a bracket or comma, which libyaml
-  /// requires.
+  /// The most times to insert the space that libyaml needs between a colon and a bracket or comma.
   static let maximumRepairs = 20
 
   /// Parses ASCII input with libyaml, after rewriting the constructs that only PyYAML accepts.
@@ -29,7 +28,6 @@ struct PyYAMLDialect {
     return (reading, bytes)
   }
 
-  /// Returns the position's byte offset if it is a colon followed by a bracket, brace or comma.
   private static func colon(in bytes: [UInt8], at position: SourcePosition) -> Int? {
     var line = 1
     var offset = 0

@@ -22,7 +22,6 @@ package enum PythonNetwork: Hashable {
     }
   }
 
-  /// Parses an address with an optional prefix length or mask.
   init?(_ text: String) {
     let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     guard parts.count <= 2 else { return nil }
@@ -45,7 +44,6 @@ package enum PythonNetwork: Hashable {
 
   var isV4: Bool { if case .v4 = self { true } else { false } }
 
-  /// Returns whether both networks are IPv4 and share an address.
   func overlaps(_ other: PythonNetwork) -> Bool {
     guard case .v4(let one, let length) = self, case .v4(let two, let otherLength) = other else {
       return false
@@ -59,7 +57,6 @@ package enum PythonNetwork: Hashable {
     return Int(text).flatMap { $0 <= limit ? $0 : nil }
   }
 
-  /// Returns the prefix length of a netmask or host mask.
   private static func mask(_ text: String) -> Int? {
     guard let bits = v4(text) else { return nil }
     for candidate in [bits, ~bits] {

@@ -25,7 +25,6 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// The type in plain words, for error messages.
   var kindName: String {
     switch self {
     case .none: "an empty value"
@@ -49,7 +48,6 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
-  /// Whether Python allows the value as a dictionary key.
   var isHashable: Bool {
     switch self {
     case .list, .dictionary: false

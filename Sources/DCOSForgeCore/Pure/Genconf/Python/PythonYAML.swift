@@ -20,7 +20,6 @@ package struct PythonYAML {
     var value: PythonValue
     /// The position of each top-level key's last occurrence.
     var keys: [String: SourcePosition]
-    /// The position of each top-level key's value.
     var values: [String: SourcePosition]
     /// The repetitions of top-level keys, each at the later occurrence.
     var repeated: [(name: String, position: SourcePosition)]

@@ -42,7 +42,6 @@ enum YAML11 {
   private static func isDigit(_ byte: UInt8) -> Bool { (48...57).contains(byte) }
   private static func isDigitOrUnderscore(_ byte: UInt8) -> Bool { isDigit(byte) || byte == 0x5F }
 
-  /// Drops the leading bytes that match, and returns their count.
   private static func drop(
     _ rest: inout ArraySlice<UInt8>, while matches: (UInt8) -> Bool
   ) -> Int {
@@ -174,7 +173,6 @@ enum YAML11 {
     return result
   }
 
-  /// Returns whether Python can construct a valid date from the text.
   private static func isDate(_ bytes: [UInt8]) -> Bool {
     guard let parts = timestamp(bytes), parts.year >= 1, (1...12).contains(parts.month) else {
       return false

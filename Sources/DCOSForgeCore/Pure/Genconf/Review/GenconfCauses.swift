@@ -5,7 +5,6 @@ import ForgeModel
 struct GenconfCauses {
   let version: DCOSVersion
   let document: PythonYAML.Document
-  /// The parameters that DC/OS resolved.
   let values: [String: String]
 
   /// Returns the key that controls a parameter: itself, or an input from which DC/OS computes it.
@@ -73,8 +72,7 @@ struct GenconfCauses {
     return paths.first { path in path.allSatisfy { values[$0.name] == $0.value } } ?? []
   }
 
-  /// Returns the alternative conditions under which DC/OS reads a parameter or one computed from
-  /// it.
+  /// Returns the alternative conditions for DC/OS to read a parameter or one computed from it.
   private func paths(to name: String) -> [[GenconfSwitch]] {
     switch parameter(name)?.use.chosen(for: version) {
     case .when(let paths): paths
@@ -91,14 +89,11 @@ struct GenconfCauses {
 }
 
 extension PythonYAML.Document {
-  /// Returns the position of a parameter's value, or of its key if the value starts on another
-  /// line.
   func place(of name: String) -> SourcePosition? {
     guard let key = keys[name], let value = values[name] else { return keys[name] }
     return value.line == key.line ? value : key
   }
 
-  /// Returns the position of an item in a parameter's list, or else that of the parameter.
   func place(of item: String, in name: String) -> SourcePosition? {
     guard case .sequence(let items)? = nodes[name]?.content else { return place(of: name) }
     let found = items.first { node in

@@ -2,8 +2,7 @@ import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
-/// The checks for values that repeat a setting of the cluster file but differ from it. The address
-/// checks cover `bootstrap_url` and `master_list`.
+/// The checks for values, such as `bootstrap_url` or `master_list`, at odds with the cluster file.
 extension GenconfReview {
   /// The resolver of the bundled example, which is the default network's gateway.
   private static let shippedResolver = "10.1.1.1"

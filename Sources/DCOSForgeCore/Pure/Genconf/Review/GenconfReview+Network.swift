@@ -97,7 +97,6 @@ extension GenconfReview {
 
   // MARK: Resolvers
 
-  /// The key that supplies DC/OS's resolvers, in genconf or in the cluster file.
   var resolversKey: String {
     document.keys["resolvers"] == nil && cluster?.network.resolvers.isEmpty == false
       ? "network.resolvers" : "resolvers"

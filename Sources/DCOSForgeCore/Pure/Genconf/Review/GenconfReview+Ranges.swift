@@ -13,8 +13,7 @@ extension GenconfReview {
     /// Whether every node routes the whole range, rather than only the parts in use.
     var isRouted = false
 
-    /// Returns whether the address, which must be in this range, is certainly unreachable for
-    /// DC/OS.
+    /// Returns whether the address, which must be in this range, is surely unreachable for DC/OS.
     fileprivate func shadows(_ outer: ExternalAddress) -> Bool {
       outer.isUsedByDCOS && (isRouted || outer.parameter == "master_list")
     }
@@ -54,7 +53,6 @@ extension GenconfReview {
     return (found + planned).compactMap(\.self)
   }
 
-  /// Reports reserved ranges that contain an external address or overlap the cluster's network.
   func overlaps() -> [GenconfFinding] {
     guard !values.isEmpty else { return [] }
     let addresses = externalAddresses()

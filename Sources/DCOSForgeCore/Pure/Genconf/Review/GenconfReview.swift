@@ -21,7 +21,6 @@ struct GenconfReview {
   let contents: GenconfContents
   let cluster: ClusterSpec?
   let causes: GenconfCauses
-  /// Whether the rules of DC/OS's SSH installer apply.
   let isSSH: Bool
 
   static let maximumFindingsPerID = 100
@@ -56,18 +55,15 @@ struct GenconfReview {
         ?? document.place(of: parameter), message: message, fix: fix, source: .dcosforge)
   }
 
-  /// Returns the items of a list parameter, or none if it is unset or invalid.
   func list(_ name: String) -> [String] {
     guard !reported.contains(name), let text = values[name] ?? given[name] else { return [] }
     return (try? GenconfRule.texts(text)) ?? []
   }
 
-  /// The maximum number of unknown keys that get a spelling suggestion.
   static let maximumSuggestions = 50
 
   // MARK: Keys
 
-  /// Warns about keys that are repeated, unknown, unused or internal to DC/OS.
   private func keys() -> [GenconfFinding] {
     var findings = document.repeated.map { name, position in
       var repeated = finding(

@@ -5,7 +5,6 @@ import ForgeSupport
 /// arguments in `gen/calc.py` and `ssh/validate.py`.
 struct GenconfCrossRule: Sendable {
   let id: String
-  /// The DC/OS versions that have the rule.
   let span: GenconfSpan
   let parameters: [String]
   /// Whether only DC/OS's SSH installer applies the rule.

@@ -41,7 +41,6 @@ extension GenconfRule {
     }
   }
 
-  /// Validates a mapping from the names of checks to their definitions.
   private static func named(_ value: PythonValue, allowsRoles: Bool) throws(GenconfError) {
     guard case .dictionary(let checks) = value, !checks.isEmpty else {
       throw .rejected("checks must be a mapping with at least one check")

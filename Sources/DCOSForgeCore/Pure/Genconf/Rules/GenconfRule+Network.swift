@@ -61,7 +61,6 @@ extension GenconfRule {
     try requireIPv4Addresses(hosts)
   }
 
-  /// Returns the host of `HOST[:PORT]`, after validating the port.
   private static func host(of item: String) throws(GenconfError) -> String {
     let (host, port) = PythonText.lastPartition(item, at: ":")
     guard let host else { return item }

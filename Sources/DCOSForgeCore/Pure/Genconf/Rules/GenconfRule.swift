@@ -7,7 +7,6 @@ import ForgeSupport
 struct GenconfRule: Sendable {
   /// A description of the rule, which is empty if every value is accepted.
   let text: String
-  /// The context that a check may use besides the value.
   struct Setting {
     var version: DCOSVersion
     var contents: GenconfContents
@@ -72,7 +71,6 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// The rule for `mesos_log_retention_mb`.
   static let logRetention = GenconfRule("a whole number of at least 1024") {
     (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
@@ -81,7 +79,6 @@ struct GenconfRule: Sendable {
     guard number >= 1024 else { throw .rejected("must be at least 1024, but is \(number)") }
   }
 
-  /// The rule for `num_masters`.
   static let masterCount = GenconfRule("1, 3, 5, 7 or 9") { (value, _) throws(GenconfError) in
     guard let number = PythonText.integer(value) else {
       throw .crash("\(value.excerpt) is not a whole number")
@@ -127,7 +124,6 @@ struct GenconfRule: Sendable {
     guard !value.hasSuffix("/") else { throw .rejected("must not end in /") }
   }
 
-  /// The rule for `exhibitor_zk_hosts`.
   static let zooKeeperHosts = GenconfRule("does not start with zk://") {
     (value, _) throws(GenconfError) in
     guard !value.hasPrefix("zk://") else {
@@ -184,7 +180,6 @@ struct GenconfRule: Sendable {
     }
   }
 
-  /// The rule for `dcos_dns_store_modes`.
   static let storeModes = GenconfRule("a list of lww and set, each at most once, not empty") {
     (value, _) throws(GenconfError) in
     let loaded: PythonValue

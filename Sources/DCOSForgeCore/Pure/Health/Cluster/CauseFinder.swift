@@ -37,7 +37,6 @@ struct CauseFinder {
 
   // MARK: the first cause
 
-  /// Returns the failure to fix first.
   func firstCause(isDown: Bool) -> HealthCause? {
     // A fault of a hypervisor can cause any failure that the nodes report.
     if let node = masters.first(where: { $0.hostFault?.state == .fail }) {
@@ -197,7 +196,6 @@ struct CauseFinder {
     return cause.map(suspect)
   }
 
-  /// Returns the failure that keeps a need from being met.
   private func provider(of need: DCOSUnit.Need, for node: NodeHealth, isStarting: Bool) -> Suspect?
   {
     switch need {

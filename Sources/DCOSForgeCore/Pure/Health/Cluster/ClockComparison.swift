@@ -16,7 +16,7 @@ package struct ClockComparison {
   /// behind, or nil if that is within the limit.
   let offsetFromWorkstation: Int64?
 
-  /// Takes the median of at least three clocks as the reference, omitting any that chronyd reports
+  /// Takes the median of three or more clocks as the reference, without those that chronyd reports
   /// as wrong.
   init(_ observations: [NodeObservation]) {
     let offsets = observations.filter { Self.lag(of: try? $0.reading.get().clock) == nil }
@@ -63,7 +63,6 @@ package struct ClockComparison {
     return abs(lag) > limitMilliseconds ? lag : nil
   }
 
-  /// Formats an offset as, for example, `8h00m behind` or `5s ahead of`.
   private static func text(_ milliseconds: Int64) -> String {
     let size = Duration.milliseconds(abs(milliseconds)).brief
     return size + (milliseconds > 0 ? " ahead of" : " behind")

@@ -40,7 +40,7 @@ package struct ClusterHealth: Hashable, Sendable {
   package var unlistedAgents: [String] = []
   /// The reason why the checks are meaningless, such as a cluster with no VMs or other SSH keys.
   package var obstacle: ForgeError?
-  /// The run that holds the cluster's lock. It is looked up only if the cluster is unhealthy.
+  /// The run that holds the lease. It is looked up only if the cluster is unhealthy.
   package var run: LockHolder?
   /// Whether most nodes' clocks are more than a minute behind the workstation's.
   package var isBehindWorkstation = false
@@ -48,13 +48,11 @@ package struct ClusterHealth: Hashable, Sendable {
   package var isNew = false
   /// One error for each node with an unfinished wipe, with the remaining work and how to continue.
   package var unfinishedWipes: [ForgeError] = []
-  /// One note for each agent whose persistent volumes lie on a kept disk, or that a run has left
-  /// drained.
+  /// A note for each agent that has persistent volumes on a kept disk, or that a run left drained.
   package var notes: [ForgeError] = []
 }
 
 extension ClusterHealth {
-  /// Evaluates the observations. `ignored` names the checks that must not affect the verdict.
   package init(
     _ observations: [NodeName: NodeObservation], nodes: [NodeSpec], version: DCOSVersion,
     ignoring ignored: [String] = []
@@ -156,12 +154,10 @@ extension ClusterHealth {
     }
   }
 
-  /// The code of the first cause, if that is a known fault.
   package var faultCode: FaultCode? {
     firstCause.flatMap { self[$0] }.flatMap(KnownFaults.of)?.code
   }
 
-  /// One line with the verdict and the first cause.
   package var summary: String {
     if let obstacle { return "\(verdict.rawValue): \(obstacle.summary)" }
     guard let firstCause, let component = self[firstCause] else {

@@ -11,10 +11,8 @@ struct ControlPlane {
   private var stoppedMasters: Set<NodeName> = []
   /// The masters on which both ZooKeeper and Mesos responded or refused the connection.
   private var conclusiveMasters: Set<NodeName> = []
-  /// The masters whose ZooKeeper server reported its state.
   private var zooKeeperReporters: Set<NodeName> = []
   private var mesosReporters: Set<NodeName> = []
-  /// The masters whose ZooKeeper is serving.
   private var serving: Set<NodeName> = []
   private var zooKeeperLeaders: Set<NodeName> = []
   /// The masters whose replica of the Mesos log is voting. A replica in doubt is in neither set.

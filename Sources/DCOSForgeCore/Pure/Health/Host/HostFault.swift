@@ -20,7 +20,6 @@ package struct HostFault: Hashable, Sendable {
     remedy = cure.map { .external(.configureHost, "on the host", command: $0) }
   }
 
-  /// The description and its remedy, for a warning of `plan` or `doctor`.
   package var warning: String { text + (remedy.map { "; \($0.text)" } ?? "") }
 }
 

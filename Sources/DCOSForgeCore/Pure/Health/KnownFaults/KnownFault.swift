@@ -8,7 +8,6 @@ package struct KnownFault: Sendable {
   /// dcosforge's own messages, because the faults that it detects itself have a ``FaultCode``.
   package struct Sign: Sendable {
     package enum Place: Hashable, Sendable {
-      /// The journal of the component's units.
       case journal(HealthComponent)
       /// The program output that any error quotes.
       case error
@@ -99,7 +98,6 @@ package struct KnownFault: Sendable {
 
   private static let wipe = Remedy.wipe("NODE")
 
-  /// The alternative ways to fix the fault, in words.
   package var fixes: [String] {
     let words = explanation()
     return (words.isEmpty ? remedies.map(\.text) : [words]) + lastResorts.map(\.text)
@@ -164,7 +162,7 @@ package struct KnownFault: Sendable {
   }
 
   /// Returns the fault with other remedies, and with `fix` as their description unless it is empty.
-  func advising(all remedies: [Remedy], fix: String = "") -> KnownFault {
+  package func advising(all remedies: [Remedy], fix: String = "") -> KnownFault {
     var fault = self
     fault.explanation = { fix }
     fault.remedies = remedies
@@ -172,13 +170,11 @@ package struct KnownFault: Sendable {
     return fault
   }
 
-  /// Each way in which the fault is recognized, in words.
   package var recognition: [String] {
     (code == nil ? [] : ["dcosforge reports the code \(id)"]) + signs.map(\.description)
   }
 }
 
-/// The catalog of known faults.
 package enum KnownFaults {
   /// All known faults. The first match wins, so more specific ones come first.
   package static let all: [KnownFault] =
@@ -189,7 +185,6 @@ package enum KnownFaults {
 
   package static func named(_ id: String) -> KnownFault? { all.first { $0.id == id } }
 
-  /// Returns the known ID closest to a misspelled one, if any is close.
   package static func nearest(to id: String) -> String? {
     ForgeSupport.nearest(to: id, among: all.map(\.id))
   }

@@ -279,7 +279,7 @@ extension KnownFaults {
       signs: [.init(.error, "Storage source conflict with pool")],
       cause:
         "libvirt allows one pool per directory, and the default pool uses /var/lib/libvirt/images",
-      fix: "set hypervisor.pool_path to a dedicated directory",
+      fix: "set the hypervisor's pool_path to a dedicated directory",
       command: .virsh("pool-list --all --details"),
       source: "libvirt src/conf/virstorageobj.c"),
     KnownFault(

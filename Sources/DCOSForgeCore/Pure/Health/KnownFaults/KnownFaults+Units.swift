@@ -45,9 +45,9 @@ extension KnownFaults {
 }
 
 extension KnownFault {
-  /// Returns the fault with the advice that follows from the state of the unit behind it.
-  /// `condition` is nil for a unit that runs, but does not answer. A fault that says more than that
-  /// the unit is down keeps its own remedies, unless they contradict that state.
+  /// Returns the fault with advice for the state of its unit. `condition` is nil for a unit that
+  /// runs but does not answer. A fault with a more specific cause than a unit that is down keeps
+  /// its own remedies, unless they contradict that state.
   package func advising(on unit: String, _ condition: UnitCondition?, of node: NodeHealth)
     -> KnownFault
   {

@@ -163,8 +163,7 @@ struct Connectivity {
     return target.health.runsZooKeeper || target.report.probes[.mesosAgent]?.isGood == true
   }
 
-  /// Summarizes what `source` cannot reach. Ports of the same nodes share a clause, and failures
-  /// precede warnings.
+  /// Summarizes what `source` cannot reach, with failures before warnings.
   private func finding(_ blocked: [BlockedPath], from source: Peer) -> Observation {
     let ordered = (ClusterPort.allCases.map(Optional.some) + [nil]).flatMap { port in
       blocked.filter { $0.port == port }
@@ -188,7 +187,6 @@ struct Connectivity {
       worst.codes.isEmpty ? [.pathBlocked] : worst.codes)
   }
 
-  /// Returns how many other nodes of its own role the node probes.
   private func peerCount(of source: Peer) -> Int {
     let others = counts[source.spec.role, default: 1] - 1
     return source.spec.role == .master ? others : min(others, PathPlan.peerLimit)

@@ -187,7 +187,8 @@ extension HealthEvaluator {
     if answer.status == 1 || answer.status > 125 { return answer.failure(of: "getent") }
     let text = ReportText.trimmed(answer.text)
     guard answer.status == 0, !text.isEmpty else {
-      let failure = "ready.spartan does not resolve: \(ReportText.tail(text, lines: 1))"
+      let reason = text.isEmpty ? "" : ": " + ReportText.tail(text, lines: 1)
+      let failure = "ready.spartan does not resolve" + reason
       return .fail(([failure] + seen).joined(separator: "; "), .dnsForwarderDown)
         .about(["dcos-net.service"])
     }

@@ -355,7 +355,6 @@ struct FilterRule {
 
   private func matchesPort(_ port: Int) -> Bool { ports.contains { $0.contains(port) } }
 
-  /// Parses a port specification such as `2888:3888` or `80,443`.
   private static func ranges(_ text: String) -> [ClosedRange<Int>]? {
     var ranges: [ClosedRange<Int>] = []
     for part in text.split(separator: ",") {

@@ -44,7 +44,6 @@ struct NodeChecks {
     )
   }
 
-  /// Returns why the named check did not pass, or nil if it passed or was not run.
   func failure(of name: String) -> String? {
     guard let run = reading.checks else { return nil }
     guard run.status != 124, run.status != 137 else { return "\(name): \(observation.seen)" }

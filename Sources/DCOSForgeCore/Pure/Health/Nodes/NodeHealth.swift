@@ -69,7 +69,6 @@ package struct ComponentHealth: Hashable, Sendable {
   }
 }
 
-/// A component on a node, as the cause of other failures.
 package struct HealthCause: Hashable, Sendable, CustomStringConvertible {
   package var node: NodeName
   package var component: HealthComponent
@@ -99,7 +98,6 @@ package struct NodeHealth: Hashable, Sendable {
   var waitsForQuorum: Set<HealthComponent> = []
   /// Whether the node's ZooKeeper has loaded its data, with or without a quorum.
   package var runsZooKeeper: Bool { zooKeeper != nil || waitsForQuorum.contains(.exhibitor) }
-  /// Whether the `connectivity` check fails because of a blocked path to a master.
   var isCutOffFromMaster = false
   /// The state of a master's replicas of the Mesos log, CockroachDB and etcd.
   var replicas: Replicas?
@@ -123,7 +121,6 @@ package struct NodeHealth: Hashable, Sendable {
 
   var hasUnreachableHypervisor: Bool { if case .unknown = machine { true } else { false } }
 
-  /// The worst state among the components that are not ignored.
   package var state: HealthState {
     components.lazy.map { $0.state == .ignored ? .ok : $0.state }.max() ?? .unknown
   }
@@ -191,7 +188,7 @@ package struct NodeHealth: Hashable, Sendable {
   }
 
   /// Fails the check of each service whose last scheduled run failed, if that is why DC/OS's own
-  /// checks fail: they fail for any failed unit.
+  /// checks fail. Those checks fail for any failed unit.
   mutating func blameFailedRuns() {
     // Without dcos-gen-resolvconf, the node does not ask dcos-net, and no check gets that far.
     let isNameless = self[.dnsForwarder]?.units.contains("dcos-net.service") == true

@@ -4,7 +4,6 @@ package import ForgeNodeProtocol
 
 /// The hypervisor's view of a node and the node's own health report, taken at the same time.
 package struct NodeObservation: Sendable {
-  /// The hypervisor's view of the node's domain.
   package enum Machine: Hashable, Sendable {
     /// A domain that belongs to this cluster.
     case domain(DomainRecord.State)
@@ -46,13 +45,11 @@ package struct NodeObservation: Sendable {
   package var machine: Machine
   /// The hypervisor's name, which is empty if the cluster has only one or the node has no VM.
   package var hypervisor = ""
-  /// Whether the link of the VM's interface is set to down in libvirt.
   package var isLinkDown = false
   package var hostFault: HostFault?
   /// The libvirt network that dcosforge created for the node, or nil if it uses the host's bridge.
   package var network: NetworkSpec?
   package var reading: Result<HealthReport, ForgeError>
-  /// The times of the request, or nil if no report arrived.
   package var exchange: Exchange?
   /// The addresses that the other nodes and the hypervisor associate with this machine. The
   /// hypervisor is queried only if SSH cannot reach the node.

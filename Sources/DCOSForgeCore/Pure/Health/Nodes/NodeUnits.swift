@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The reason why a unit does not do its duty.
+/// The reason why a unit does not run when it should.
 package enum UnitCondition: Hashable, Sendable {
   /// A unit that systemd is starting or stopping.
   case starting
@@ -17,7 +17,7 @@ package enum UnitCondition: Hashable, Sendable {
   case unloadable
 }
 
-/// The systemd units of one node, and which of them do not do their duty.
+/// The systemd units of one node, and which of them do not run when they should.
 package struct NodeUnits: Hashable, Sendable {
   private var states: [String: UnitState] = [:]
   private var table: [String: DCOSUnit] = [:]
@@ -54,8 +54,8 @@ package struct NodeUnits: Hashable, Sendable {
     }
   }
 
-  /// The unit of this name. One that the table lacks, as DC/OS Enterprise has, is judged by what
-  /// the node says of it.
+  /// The unit of this name. A unit that the table lacks, such as one of DC/OS Enterprise, is judged
+  /// by what the node reports about it.
   package subscript(name: String) -> DCOSUnit {
     if let known = table[name] { return known }
     guard name.hasSuffix(".service"), name != Self.docker else { return DCOSUnit(name) }
@@ -87,8 +87,8 @@ package struct NodeUnits: Hashable, Sendable {
     return state.active == "failed" && givesUp ? .failed : .stopped
   }
 
-  /// The services that failed when they last ran on schedule, sorted. DC/OS's own checks are not
-  /// among them, because they fail for what they find.
+  /// The services that failed when they last ran on schedule, sorted. DC/OS's own checks are left
+  /// out, because they fail whenever they find a problem elsewhere.
   package var failedRuns: [String] {
     conditions.keys.filter { self[$0].duty == .onSchedule && $0 != NodeChecks.unit }.sorted()
   }

@@ -30,7 +30,6 @@ struct Observation {
     Observation(.fail, seen, codes)
   }
 
-  /// Merges the observations that have the worst state into one, and discards the rest.
   static func worst(of observations: [Observation]) -> Observation {
     let state = observations.map(\.state).max() ?? .unknown
     let worst = observations.filter { $0.state == state }

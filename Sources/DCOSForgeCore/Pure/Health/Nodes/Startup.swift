@@ -37,7 +37,6 @@ extension HealthReport {
 }
 
 extension NodeHealth {
-  /// Returns whether one of the component's failing units waits for someone to start it.
   func isStopped(_ component: HealthComponent) -> Bool {
     self[component]?.units.contains { [.stopped, .failed].contains(units.conditions[$0]) } == true
   }
@@ -77,7 +76,6 @@ extension NodeHealth {
 }
 
 extension ClusterHealth {
-  /// Returns why a failing check may still be starting, if anything suggests that.
   package func startup(of component: HealthComponent, on name: NodeName) -> Startup? {
     nodes.first { $0.node == name }?
       .startup(of: component, masters: nodes.filter { $0.role == .master })

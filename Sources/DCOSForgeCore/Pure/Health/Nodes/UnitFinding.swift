@@ -52,7 +52,7 @@ package struct UnitFinding: Sendable {
     KnownFaults.of(check.component, journal: line.message)
   }
 
-  /// Returns the known fault and its advice, given the one that the check itself found.
+  /// Returns the known fault and its advice. `found` is the fault that the check itself found.
   package func fault(refining found: KnownFault?) -> KnownFault? {
     // A service's own log identifies a fault more precisely than a check from outside does, but a
     // lost replicated log shows only in a comparison of the masters.

@@ -1,7 +1,6 @@
 package import ForgeNodeProtocol
 
-/// The lines of a unit's journal that concern its present state. They are those of its latest start
-/// or, just after systemd has restarted it, those of the start that failed.
+/// The journal of a unit's latest start or, just after a restart, of the start that failed.
 package struct UnitJournal: Sendable {
   /// Words from the fatal error messages of glog, Mesos, Go, Erlang and other programs.
   private static let fatalWords = ["EXIT with status", "panic:", "FATAL", "fatal", "Kernel pid"]
@@ -62,11 +61,10 @@ package struct UnitJournal: Sendable {
   }
 
   package let entries: [LogEntry]
-  /// Whether the entries are those of a start that failed.
   package let hasFailed: Bool
-  /// Whether that is the first failure since the unit was started by hand or at boot.
+  /// Whether the failure is the first since the unit was started by hand or at boot.
   package let isFirstFailure: Bool
-  /// Whether it failed only after it had run for longer than a unit in a crash loop does.
+  /// Whether the unit ran for longer than one in a crash loop does before it failed.
   package let hasRunLong: Bool
 
   /// Selects the current lines. `now` is the node's clock, in seconds since 1970.
@@ -118,8 +116,7 @@ package struct UnitJournal: Sendable {
       || silently && last.allSatisfy { $0.containsAny(["packet loss", "rtt min"]) }
   }
 
-  /// Returns at most `limit` lines that best explain the failure: the program's last error and the
-  /// lines after it, followed by systemd's verdict.
+  /// Returns the program's last error, the lines after it, and systemd's verdict.
   package func excerpt(limit: Int) -> [LogEntry] {
     let systemdMessages = entries.filter { $0.isFromSystemd && !$0.containsAny(Self.noise) }
     let exit = entries.lastIndex { $0.isFromSystemd && $0.message.contains("process exited") }

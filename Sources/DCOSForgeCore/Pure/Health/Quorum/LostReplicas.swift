@@ -30,7 +30,6 @@ package struct LostReplicas: Hashable, Sendable {
     return "the replicated log is lost on \(list(lost)), and survives only on \(list(survivors))"
   }
 
-  /// Marks the masters that lost their log as the cause, and the others as waiting for a quorum.
   func annotate(_ nodes: inout [NodeHealth]) {
     for index in nodes.indices where nodes[index].role == .master {
       guard lost.contains(nodes[index].node) else {

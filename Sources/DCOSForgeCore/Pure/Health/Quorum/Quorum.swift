@@ -29,7 +29,6 @@ package struct QuorumRound: Hashable, Sendable {
 /// the planned servers, all serving, with that leader. ZooKeeper itself needs only a majority, but
 /// DC/OS needs more. See ``rule(for:)``.
 package enum QuorumEvaluation: Hashable, Sendable {
-  /// A condition for the quorum that is not yet met.
   package struct Reason: Hashable, Sendable, CustomStringConvertible {
     /// The master at fault, or nil if the problem concerns the whole ensemble.
     package var master: NodeName?
@@ -96,12 +95,10 @@ extension QuorumRound {
 
 struct QuorumEvaluator {
   let masters: [NodeSpec]
-  /// The leader on which the masters agree, as ``reasons(_:)`` determines it.
   private(set) var leader: NodeSpec?
 
   init(masters: [NodeSpec]) { self.masters = masters }
 
-  /// Returns the reasons, if any, why the round does not verify the quorum.
   mutating func reasons(_ round: QuorumRound) -> [QuorumEvaluation.Reason] {
     var reasons: [QuorumEvaluation.Reason] = []
     var readings: [(observer: NodeSpec, reading: QuorumReport)] = []
@@ -243,7 +240,6 @@ struct QuorumEvaluator {
     }
   }
 
-  /// Returns one line on each master's state, for the run's journal.
   func evidence(_ round: QuorumRound, leader: NodeSpec) -> [String] {
     let count = masters.count
     let by = count == 1 ? "by itself" : "by all \(count) masters"
@@ -273,9 +269,7 @@ package struct QuorumGate: Hashable, Sendable {
   }
 
   package let masters: [NodeSpec]
-  /// The number of consecutive rounds that must verify the quorum.
   package let needed: Int
-  /// The number of consecutive rounds that have verified it so far.
   package private(set) var good = 0
   /// The time for which all servers must have been serving under the same leader.
   private let stability: Duration

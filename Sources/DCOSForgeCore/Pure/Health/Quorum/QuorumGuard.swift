@@ -2,8 +2,7 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// The rules for taking masters down without costing ZooKeeper, the Mesos log, CockroachDB or etcd
-/// its quorum.
+/// The rules for taking masters down without costing any replicated store its quorum.
 package struct QuorumGuard: Sendable {
   /// A master's status in the ZooKeeper ensemble.
   package enum Standing: Hashable, Sendable {
@@ -13,7 +12,6 @@ package struct QuorumGuard: Sendable {
     case unproved(String)
     /// A follower in an ensemble with exactly one leader.
     case follows
-    /// The ensemble's only leader.
     case leads
 
     package var isServing: Bool { self == .follows || self == .leads }
@@ -28,7 +26,6 @@ package struct QuorumGuard: Sendable {
   /// The masters that count as not serving only because of Mesos, while their ZooKeeper serves.
   private var lackingOnlyMesos: Set<NodeName> = []
 
-  /// Creates a guard in which a master without a standing is not verified to be serving.
   package init(
     _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true,
     replicas: [NodeName: Replicas] = [:]
@@ -38,8 +35,7 @@ package struct QuorumGuard: Sendable {
     self.replicas = replicas
   }
 
-  /// Creates a guard for a rolling change, in which a master serves only if `components` are
-  /// healthy.
+  /// Creates a guard for a rolling change. A master serves only if `components` are healthy.
   package init(
     _ masters: [NodeSpec], health: ClusterHealth,
     requiring components: [HealthComponent] = HealthComponent.quorum
@@ -106,8 +102,7 @@ package struct QuorumGuard: Sendable {
     return standings
   }
 
-  /// Returns the refusal to wipe the nodes together, or nil if every replicated store would survive
-  /// or no ensemble exists.
+  /// Returns a refusal unless every replicated store survives the wipe, or no ensemble exists.
   package func refusal(wiping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
     let nodes = Set(nodes)
     // A master whose setup never finished contributes nothing to a quorum, so it is not counted.
@@ -160,7 +155,6 @@ package struct QuorumGuard: Sendable {
       ?? secondMasterRefusal(master, spec) ?? rejoinRefusal(master, spec)
   }
 
-  /// Explains why losing a single master could break the cluster, if it could.
   package func singlePointOfFailure(of spec: ClusterSpec) -> String? {
     guard masters.count > 1 else { return "there is only one master" }
     let refusals = masters.compactMap { name, _ in
@@ -192,7 +186,6 @@ package struct QuorumGuard: Sendable {
     blockedPaths(among: masters.map(\.name), in: ReplicatedStore.allCases)
   }
 
-  /// Returns one line for each chosen master that is not voting in one of the stores.
   private func problems(
     in stores: [ReplicatedStore] = ReplicatedStore.allCases, on isChosen: (NodeName) -> Bool
   ) -> [String] {
@@ -319,8 +312,7 @@ package struct QuorumGuard: Sendable {
     ]
   }
 
-  /// Returns the masters in the order that causes the fewest elections as they go down one by one:
-  /// those that are not serving, the followers, the Mesos leader, and the ZooKeeper leader.
+  /// Returns the order for taking the masters down one by one with the fewest elections.
   package func order(mesosLeader: NodeName?) -> [NodeName] {
     masters.enumerated().map { index, master in
       (rank: (master.standing.rank, master.name == mesosLeader ? 1 : 0, index), name: master.name)
@@ -358,7 +350,6 @@ extension QuorumGuard.Standing {
 }
 
 extension ClusterHealth {
-  /// Explains why losing a single master could break the cluster, if it could.
   package func singlePointOfFailure(of spec: ClusterSpec) -> String? {
     QuorumGuard(spec.nodes(.master), health: self).singlePointOfFailure(of: spec)
   }

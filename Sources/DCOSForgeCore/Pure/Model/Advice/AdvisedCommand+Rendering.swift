@@ -76,8 +76,7 @@ extension String {
     return isPlain && !isEmpty && !hasPrefix("=") ? self : shellQuoted
   }
 
-  /// The text in single quotes, which a POSIX shell takes literally. NUL bytes are dropped, because
-  /// a shell word cannot contain them.
+  /// The text in single quotes, without NUL bytes, which a shell word cannot contain.
   package var shellQuoted: String {
     var word = "'"
     for scalar in unicodeScalars where scalar != "\0" {

@@ -1,5 +1,4 @@
-/// A command that a message advises: its arguments, and the host on which it runs. Its
-/// ``description`` is the line to paste into the shell that started dcosforge.
+/// A command that a message advises, to be pasted into the shell that started dcosforge.
 package struct AdvisedCommand: Hashable, Sendable, Codable {
   /// The program that runs the arguments. The raw values appear in JSON.
   package enum Runner: String, Sendable, Codable {
@@ -40,7 +39,6 @@ package struct AdvisedCommand: Hashable, Sendable, Codable {
     AdvisedCommand(runner: .node, host: "\(node)", steps: [arguments.words], needsRoot: true)
   }
 
-  /// Returns a command for all nodes with `role`, or for all nodes if it is nil.
   package static func exec(_ arguments: ArgumentList, onEvery role: NodeRole?) -> AdvisedCommand {
     AdvisedCommand(
       runner: role == nil ? .node : .role, host: role?.rawValue ?? "", steps: [arguments.words],
@@ -66,7 +64,6 @@ package struct AdvisedCommand: Hashable, Sendable, Codable {
 
   package var isForHypervisor: Bool { runner == .libvirt || runner == .hypervisor }
 
-  /// Returns the command for the hypervisor at `uri`, unless it names one already.
   package func addressed(toHypervisor uri: String) -> AdvisedCommand {
     var command = self
     if isForHypervisor, host.isEmpty { command.host = uri }

@@ -4,8 +4,7 @@ package struct AdvisedOptions: Sendable {
 
   /// The options to add, such as `[["-c", "lab.yaml"]]`, by the words of each command's name.
   private let commands: [[String]: [[String]]]
-  /// A closure that returns the cluster, or nil until the cluster file has been read. Without it,
-  /// no command for a node gets `sudo`.
+  /// The cluster, once its file has been read. Without it, no command for a node gets `sudo`.
   package let cluster: (@Sendable () -> ClusterSpec?)?
   package var isRoot = true
   package var packageManager = PackageManager.apt

@@ -26,8 +26,7 @@ extension Remedy {
     .run("adopt --identity FILE", to: "if it is yours and its state directory is lost"),
   ]
 
-  /// Returns the remedy for a VM that has never accepted a login. The VM must be created again,
-  /// because cloud-init does not run twice.
+  /// Returns the remedy for a VM that never accepted a login, as cloud-init does not run twice.
   package static func discardFirstBoot(_ node: String) -> Remedy {
     .run(
       ["stop", node, "--force"],
@@ -43,8 +42,16 @@ extension Remedy {
   /// The remedy for a partial installation of DC/OS, which has no uninstaller.
   package static let replaceVM = Remedy.run("repair --auto", to: "replace the VM")
 
-  package static let reimageMachine = Remedy.external(
-    .reimageMachine, ExistingMachine.reimaging, erasing: "its system disk")
+  package static var reimageMachine: Remedy {
+    let isImported = AdvisedOptions.current.cluster?()?.imported != nil
+    let place = isImported ? "your known_hosts" : "the cluster file"
+    return .external(
+      .reimageMachine,
+      "reinstall this existing machine's operating system and put its new host key in \(place); "
+        + "then run \(dcosforge: isImported ? "adopt" : "adopt --identity FILE") and "
+          + "\(dcosforge: "up")",
+      erasing: "its system disk")
+  }
 
   package static func wipe(_ node: String) -> Remedy {
     .run(["wipe", node, "--rejoin"], to: "reimage the node", erasing: "all of its disks")
@@ -75,7 +82,6 @@ extension Remedy {
 }
 
 extension AdvisedCommand {
-  /// Whether the command works only on a VM that dcosforge has created.
   package var needsVM: Bool {
     let commands = ["console", "wipe", "stop", "start", "restart", "snapshot", "disks"]
     return isForHypervisor || commands.contains(subcommand ?? "")
@@ -83,7 +89,7 @@ extension AdvisedCommand {
 }
 
 extension [Remedy] {
-  /// The remedies that the running command's cluster does not refuse. An imported one has no VMs.
+  /// The remedies that can work on the current cluster. An imported one has no VMs.
   package var possible: [Remedy] {
     guard AdvisedOptions.current.cluster?()?.imported != nil else { return self }
     let left = filter { $0.command?.needsVM != true }
@@ -93,8 +99,7 @@ extension [Remedy] {
     }
     return left.isEmpty ? [.external(.fixNode, "check the machine with your own tools")] : left
   }
-  /// Returns the remedies with `wipe --keep-data-disks` before each full wipe of an agent VM that
-  /// has data disks.
+  /// Inserts `wipe --keep-data-disks` before each full wipe of an agent VM with data disks.
   package func keepingDataDisks(of node: NodeSpec) -> [Remedy] {
     guard node.role.isAgent, node.existing == nil, !node.size.dataDisks.isEmpty else { return self }
     return flatMap { $0 == .wipe("\(node.name)") ? [.reimage("\(node.name)"), $0] : [$0] }

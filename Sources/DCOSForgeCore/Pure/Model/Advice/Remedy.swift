@@ -1,6 +1,5 @@
-/// An action that the operator can take to resolve a refusal, a problem or a known fault. A list of
-/// remedies contains alternatives, with the least harmful first. After applying a remedy, the
-/// operator repeats the command that advised it.
+/// A way to resolve a refusal, a problem or a known fault, after which the operator repeats the
+/// command that advised it. A list of remedies holds alternatives, the least harmful first.
 package struct Remedy: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
     /// A run of dcosforge.
@@ -22,7 +21,6 @@ package struct Remedy: Hashable, Sendable {
   /// The data that the remedy destroys, or an empty string.
   package var erases = ""
 
-  /// The command that carries the remedy out, or nil if no single command does.
   package var command: AdvisedCommand?
 
   /// Returns a remedy that runs dcosforge, without the options that select the cluster.
@@ -64,7 +62,6 @@ package struct Remedy: Hashable, Sendable {
     Remedy(action: .fix(fault), purpose: purpose, command: command)
   }
 
-  /// The options that a `retry` adds, quoted for a shell.
   package var options: String {
     if case .retry(let options) = action { AdvisedCommand.local(options).description } else { "" }
   }
@@ -79,7 +76,6 @@ package struct Remedy: Hashable, Sendable {
 extension [Remedy] {
   package var text: String { map(\.text).asAlternatives }
 
-  /// The remedies that say anything, in their order, but with those that erase nothing first.
   var harmlessFirst: [Remedy] {
     let all = filter { !$0.purpose.isEmpty || $0.command != nil }
     return all.filter(\.erases.isEmpty) + all.filter { !$0.erases.isEmpty }
@@ -87,7 +83,6 @@ extension [Remedy] {
 }
 
 extension [String] {
-  /// The choices in one sentence.
   package var asAlternatives: String { joined(separator: "; or ") }
 }
 

@@ -18,7 +18,6 @@ package struct ClusterSpec: Hashable, Sendable {
   package var parallel: ParallelSpec
   /// The checks that do not affect the cluster's health, named as `status` shows them.
   package var ignoredChecks: [String] = []
-  /// The settings of an imported cluster, or nil for one that dcosforge installs.
   package var imported: ImportedSpec?
   /// The nodes, in file order.
   package var nodes: [NodeSpec] { didSet { index = NodeIndex(nodes) } }
@@ -46,7 +45,6 @@ package struct ClusterSpec: Hashable, Sendable {
 
   package func nodes(_ role: NodeRole) -> [NodeSpec] { index.byRole[role] ?? [] }
 
-  /// The nodes that run DC/OS.
   package var members: [NodeSpec] { nodes.filter { $0.role != .bootstrap } }
 
   package func node(_ name: NodeName) -> NodeSpec? { index.places[name].map { nodes[$0] } }
@@ -204,7 +202,6 @@ package struct NetworkSpec: Hashable, Sendable {
   }
 }
 
-/// A file on the workstation or at a URL, with its expected checksum.
 package struct ArtifactSource: Hashable, Sendable {
   /// An absolute path, or an `http`, `https` or `file` URL.
   package var location: String
@@ -228,7 +225,7 @@ package struct ArtifactSource: Hashable, Sendable {
     return scheme + (authority.lastIndex(of: "@").map { rest[rest.index(after: $0)...] } ?? rest)
   }
 
-  /// Replaces each URL's query and fragment with `?…`, because any parameter may hold a token.
+  /// Hides each URL's query and fragment, because any parameter may hold a token.
   package static func withoutQueries(_ text: String) -> String {
     text.replacing(/(https?:\/\/[^\s?#]*)[?#]\S*/) { "\($0.1)?…" }
   }
@@ -243,9 +240,8 @@ package struct ImageSpec: Hashable, Sendable {
   package var source: ArtifactSource
   /// The path of a kernel on the hypervisor host for direct boot, or nil to boot from the disk.
   package var kernel: String?
-  /// The path of an initial RAM disk on the hypervisor host, for direct boot.
+  /// The path of an initial RAM disk on the hypervisor host.
   package var initrd: String?
-  /// The kernel's command line, for direct boot only.
   package var kernelArguments: String?
 
   package init(source: ArtifactSource) { self.source = source }
@@ -284,7 +280,6 @@ package struct SSHSpec: Hashable, Sendable {
 
   package init() {}
 
-  /// Returns the settings for a node. An existing machine may have its own user and port.
   package func login(of node: NodeSpec) -> SSHSpec {
     var login = self
     login.user = node.existing?.user ?? user

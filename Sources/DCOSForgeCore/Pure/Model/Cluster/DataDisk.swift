@@ -35,7 +35,6 @@ package struct DataDisk: Hashable, Sendable {
     return entries.isEmpty ? nil : entries.joined(separator: ", ")
   }
 
-  /// Parses the result of ``text(_:)``, skipping malformed entries.
   static func list(in text: String) -> [DataDisk] {
     text.split(separator: ",").compactMap { entry in
       let words = entry.split(separator: " ").map(String.init)

@@ -4,7 +4,6 @@ package struct Drift: Codable, Hashable, Sendable, CustomStringConvertible {
   /// The recorded and the active values, such as `dns_search: a.de → b.de`.
   package var changes: [String]
 
-  /// Groups nodes with identical changes, in the order of each group's first node.
   package static func grouping(_ changes: [(node: NodeName, changes: [String])]) -> [Drift] {
     var places: [[String]: Int] = [:]
     var all: [Drift] = []
@@ -22,7 +21,6 @@ package struct Drift: Codable, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension [String] {
-  /// The first five strings, followed by a count of the rest.
   package var brief: String {
     prefix(5).joined(separator: ", ") + (count > 5 ? " and \(count - 5) more" : "")
   }

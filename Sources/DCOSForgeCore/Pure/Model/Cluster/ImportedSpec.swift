@@ -1,6 +1,5 @@
 /// The settings of a cluster that dcosforge did not install. Its nodes are existing machines on any
-/// network, and it has no hypervisors. It needs a bootstrap node only to upgrade or reconfigure
-/// DC/OS.
+/// network, and it needs a bootstrap node only to upgrade or reconfigure DC/OS.
 package struct ImportedSpec: Hashable, Sendable {
   package enum Variant: String, CaseIterable, Sendable {
     case open, enterprise
@@ -35,9 +34,7 @@ package struct OperatorLogin: Hashable, Sendable {
   package var user: String?
   package var port: Int?
   package var identityFile: String?
-  /// The value for `ssh -J`.
   package var jumpHost: String?
-  /// The value for `ssh -F`.
   package var configFile: String?
 
   package init() {}
@@ -54,7 +51,6 @@ package struct OperatorLogin: Hashable, Sendable {
     return login
   }
 
-  /// The arguments for `ssh`, ending with the host.
   package var arguments: [String] {
     let options: [(flag: String, value: String?)] = [
       ("-F", configFile), ("-i", identityFile), ("-J", jumpHost), ("-l", user),

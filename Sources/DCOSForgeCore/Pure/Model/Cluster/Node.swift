@@ -1,7 +1,6 @@
 package enum NodeRole: String, CaseIterable, Sendable, Hashable {
   /// The node that generates and serves the installation files, and does not run DC/OS itself.
   case bootstrap
-  /// A node that runs ZooKeeper, the Mesos master, Marathon and the rest of the control plane.
   case master
   /// A node that runs tasks, and is not reachable from outside the cluster.
   case agent
@@ -14,14 +13,12 @@ package enum NodeRole: String, CaseIterable, Sendable, Hashable {
     "agent_public": .publicAgent,
   ]
 
-  /// Parses a role, accepting any letter case, hyphens for underscores, and aliases.
   package init?(spelling: String) {
     let name = String(spelling.lowercased().map { $0 == "-" ? "_" : $0 })
     guard let role = NodeRole(rawValue: name) ?? Self.aliases[name] else { return nil }
     self = role
   }
 
-  /// The role's argument for `dcos_install.sh`.
   package var installerArgument: String? {
     switch self {
     case .bootstrap: nil
@@ -86,10 +83,6 @@ package struct ExistingMachine: Hashable, Sendable {
   /// The settings for the operator's OpenSSH client, in an imported cluster only.
   package var login: OperatorLogin?
 
-  package static let reimaging =
-    "reinstall this existing machine's operating system and put its new host key in the cluster "
-    + "file; then run \(dcosforge: "adopt --identity FILE") and \(dcosforge: "up")"
-
   package init(hostKey: [UInt8], user: String? = nil, port: Int? = nil) {
     self.hostKey = hostKey
     self.user = user
@@ -114,7 +107,6 @@ package struct NodeSpec: Hashable, Sendable {
   package var attributes: [String]
   /// The name of the hypervisor that must run the VM, or nil for any.
   package var hypervisor: String?
-  /// The machine that the operator provides, or nil if dcosforge creates a VM.
   package var existing: ExistingMachine?
 
   package init(

@@ -21,7 +21,6 @@ package struct ParallelSpec: Hashable, Sendable {
 
   package init() {}
 
-  /// Derives the limits that are not set explicitly from the CPU count of all hypervisors.
   mutating func fillDefaults(processors: Int, emulates: Bool) {
     // Allow one installation per two CPUs, because unpacking DC/OS's packages on one node keeps at
     // least two busy.

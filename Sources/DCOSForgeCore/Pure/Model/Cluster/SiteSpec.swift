@@ -13,7 +13,6 @@ package struct SiteSpec: Hashable, Sendable {
 package struct ProxySpec: Hashable, Sendable {
   /// The URL, which may contain a user name and a password.
   package var url: String
-  /// The hosts and domains that are reached without the proxy.
   package var exceptions: [String]
 
   package init(url: String, exceptions: [String] = []) {

@@ -1,6 +1,5 @@
-/// A stable identifier for a failure that dcosforge recognizes. Program logic and the catalog of
-/// known faults match on the code, never on message text. A known fault uses its code as its ID, so
-/// raw values must never change.
+/// A failure that dcosforge recognizes. Program logic matches on the code, never on message text.
+/// The raw values are the IDs of known faults, and must never change.
 package enum FaultCode: String, CaseIterable, Sendable {
   // These codes concern VMs and SSH access.
   case otherCluster = "other-cluster"

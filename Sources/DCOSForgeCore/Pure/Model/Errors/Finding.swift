@@ -1,4 +1,3 @@
-/// A position in one of the operator's input files.
 package struct SourcePosition: Hashable, Comparable, Codable, Sendable {
   /// The path, spelled as the operator gave it.
   package var file: String
@@ -21,9 +20,7 @@ package struct SourcePosition: Hashable, Comparable, Codable, Sendable {
 /// An error or warning about the operator's input.
 package struct Finding: Error, Hashable, Codable, Sendable {
   package enum Severity: String, Codable, Sendable {
-    /// Input that is rejected.
     case error
-    /// Input that is accepted, but is probably not what the operator meant.
     case warning
   }
 

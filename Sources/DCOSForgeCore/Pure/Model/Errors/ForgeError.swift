@@ -1,6 +1,5 @@
-/// An error that says what failed, on which object, what was observed, and what to do next. Errors
-/// in the operator's input are ``Finding`` values instead, because they have source positions and
-/// are reported together.
+/// An error that says what failed, what was observed, and what to do next. Errors in input are
+/// ``Finding`` values instead, because they have source positions and are reported together.
 package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   /// A kind of error, which determines the exit code.
   package enum Category: String, Sendable, CaseIterable {
@@ -13,9 +12,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     case unreachable
     /// A failed step on a node that is reachable.
     case step
-    /// A wait, such as for a quorum, that timed out.
     case timeout
-    /// A refusal to proceed, as for an unmanaged resource, a missing confirmation or quorum loss.
     case refused
     /// A conflict with another run that holds the cluster's lock.
     case locked
@@ -24,13 +21,11 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// The prospect of another attempt.
   package enum Disposition: String, Sendable {
-    /// A failure that repeating the operation may overcome.
     case retry
     /// A cluster that differs from what the plan assumed, so that a new plan may succeed.
     case replan
     /// A failure that lasts until the operator fixes the cause.
     case afterFix
-    /// A permanent failure.
     case final
   }
 
@@ -48,7 +43,6 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   }
   /// An explanation that follows the remedies.
   package var note: String
-  /// The libvirt URI of the hypervisor that failed, or nil if none did.
   package var hypervisorURI: String?
   /// The code for program logic or the catalog of known faults, if either needs one.
   package var code: FaultCode?
@@ -83,12 +77,10 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     self.code = code
   }
 
-  /// The remedies and the note, as text.
   package var advice: String {
     [next.possible.text, note].filter { !$0.isEmpty }.joined(separator: "; ")
   }
 
-  /// One line of the form `SUBJECT: SUMMARY: OBSERVED`, without any empty parts.
   package var description: String {
     let head = subject.isEmpty ? summary : "\(subject): \(summary)"
     return observed.isEmpty ? head : "\(head): \(observed)"

@@ -14,7 +14,6 @@ package struct DomainRecord: Hashable, Sendable {
     /// Whether the guest has not shut down, so that its disks are in use and its size is fixed.
     package var hasLiveMemoryState: Bool { isOn || self == .saved }
 
-    /// Returns the reason, if libvirt shows one, why a VM in this state is unreachable.
     package func fault(isLinkDown: Bool) -> (text: String, code: FaultCode)? {
       switch self {
       case .running: isLinkDown ? ("the VM's network link is down in libvirt", .linkDown) : nil
@@ -89,7 +88,6 @@ package struct DomainRecord: Hashable, Sendable {
   package var disks: [Disk] = []
   package var interfaces: [Interface] = []
   package var autostarts = false
-  /// Whether the link of the interface is set to down in libvirt.
   package var isLinkDown = false
   /// Whether the tap device has left its bridge, as it does when the network is stopped.
   package var isDetached = false
@@ -102,11 +100,9 @@ package struct DomainRecord: Hashable, Sendable {
   /// Those of ``extraDevices`` that only the running guest has, and that a shutdown detaches.
   package var transientDevices: [String] = []
 
-  /// Whether the bridge of a running VM is known not to exist.
   package var lacksBridge: Bool { tapDevice.map { $0.isBridgeUp == nil } ?? false }
   package var isDisconnected: Bool { isLinkDown || isDetached }
 
-  /// The reason, if libvirt shows one, why the VM is unreachable.
   package var fault: (text: String, code: FaultCode)? {
     guard state == .running, isDetached else { return state.fault(isLinkDown: isLinkDown) }
     return ("the VM is not attached to its bridge on the host", .vmDetached)
@@ -114,7 +110,6 @@ package struct DomainRecord: Hashable, Sendable {
 
   package var systemDisk: Disk? { disks.first { $0.target == "vda" } }
   package var diskPath: String? { systemDisk?.path }
-  /// The domain's name for messages, with its hypervisor if there are several.
   package var location: String {
     "domain \(name)" + (hypervisor.isEmpty ? "" : " on \(hypervisor)")
   }
@@ -127,7 +122,6 @@ package struct DomainRecord: Hashable, Sendable {
     self.metadata = metadata
   }
 
-  /// Returns the data disk with this serial number, as an attribute or in its volume's name.
   package func dataDisk(_ serial: String) -> Disk? {
     disks.first { $0.serial == serial }
       ?? disks.first { disk in

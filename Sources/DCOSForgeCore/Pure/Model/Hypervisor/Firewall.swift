@@ -41,9 +41,8 @@ package struct Firewall: Hashable, Sendable {
     rules.contains { $0.words.contains("\(network)") && $0.words.contains("masquerade") }
   }
 
-  /// Returns whether a policy outside libvirt's table drops the bridge's packets on `path`.
-  ///
-  /// A rule that accepts the bridge, its subnet or, as input, DNS is trusted to be reached.
+  /// Returns whether a policy outside libvirt's table drops the bridge's packets on `path`. Any
+  /// rule that accepts the bridge, its subnet or incoming DNS is assumed to take effect.
   package func drops(_ path: Path, from bridge: String, _ network: IPv4Network) -> Bool {
     let name = path.rawValue[...]
     let others = rules.filter { !$0.isLibvirts }

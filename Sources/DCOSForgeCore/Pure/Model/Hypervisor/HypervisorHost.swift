@@ -15,8 +15,7 @@ package struct HypervisorHost: Hashable, Sendable {
   /// The path of libvirt's socket on the host, which the URI's `socket` parameter overrides.
   package var socket = "/run/libvirt/libvirt-sock"
 
-  /// Parses a libvirt URI such as `qemu+ssh://root@hv1:2222/system?keyfile=/root/.ssh/hv`. Returns
-  /// nil if the URI does not name a host to reach over SSH.
+  /// Parses an SSH URI such as `qemu+ssh://root@hv1:2222/system?keyfile=/root/.ssh/hv`.
   package init?(uri: String) {
     guard let parts = URLComponents(string: uri), parts.scheme?.hasSuffix("+ssh") == true,
       let name = parts.host.map(Self.withoutBrackets), !name.isEmpty
@@ -34,8 +33,7 @@ package struct HypervisorHost: Hashable, Sendable {
     }
   }
 
-  /// Returns why a libvirt URI's transport is unsafe or unsupported, or nil if it is acceptable.
-  /// `trustsNetwork` allows an unencrypted transport.
+  /// Returns why a URI's transport is unsafe or unsupported. `trustsNetwork` waives encryption.
   package static func fault(inURI uri: String, trustsNetwork: Bool = false) -> (
     summary: String, hint: String
   )? {
@@ -83,10 +81,8 @@ package struct HypervisorHost: Hashable, Sendable {
 
   private static let parameters: Set<String> = ["keyfile", "known_hosts", "no_tty", "socket"]
 
-  /// The destination for `ssh`, such as `root@hv1`, without the port.
   package var destination: String { (user.map { $0 + "@" } ?? "") + name }
 
-  /// The arguments with which `ssh` logs in.
   package var login: [String] {
     options + (destination.hasPrefix("-") ? ["--"] : []) + [destination]
   }
@@ -99,10 +95,8 @@ package struct HypervisorHost: Hashable, Sendable {
 }
 
 extension HypervisorSpec {
-  /// The host to reach over SSH, or nil for a local hypervisor or another transport.
   package var host: HypervisorHost? { HypervisorHost(uri: uri) }
 
-  /// Whether the hypervisor is the workstation itself.
   package var isLocal: Bool {
     uri.hasPrefix("qemu:///") || uri.hasPrefix("qemu+unix:///")
   }

@@ -7,7 +7,6 @@ package struct NetworkDefinition: Hashable, Sendable {
 
   package static func bridge(of uuid: String) -> String { "dcf" + uuid.prefix(8) }
 
-  /// A node's static DHCP and DNS entry.
   package struct Host: Hashable, Sendable {
     package var name: NodeName
     package var mac: MACAddress
@@ -48,7 +47,6 @@ package struct NetworkDefinition: Hashable, Sendable {
   }
 }
 
-/// The desired definition of a directory storage pool.
 package struct PoolDefinition: Hashable, Sendable {
   package var name: String
   /// The UUID that shows that dcosforge owns the pool, in lowercase with hyphens.
@@ -63,7 +61,6 @@ package struct PoolDefinition: Hashable, Sendable {
   }
 }
 
-/// The desired definition of a storage volume.
 package struct VolumeDefinition: Hashable, Sendable {
   package enum Format: String, Sendable {
     case qcow2
@@ -88,7 +85,6 @@ package struct VolumeDefinition: Hashable, Sendable {
   }
 }
 
-/// The desired definition of a node's libvirt domain.
 package struct DomainDefinition: Hashable, Sendable {
   package var name: String
   /// The UUID, in lowercase with hyphens.
@@ -105,7 +101,6 @@ package struct DomainDefinition: Hashable, Sendable {
   package var seedVolume: String
   package var attachment: Attachment
   package var mac: MACAddress
-  /// The kernel to load, or nil to boot from the disk.
   package var directBoot: DirectBoot?
   /// The file for the serial console's output. It is in the pool so that libvirt's API can read and
   /// delete it, even on a remote host.
@@ -176,7 +171,6 @@ package struct HostFacts: Hashable, Sendable {
   package var freeMemory: ByteCount
   /// Whether libvirt offers KVM and the CPU has the vmx or svm flag.
   package var offersKVM: Bool
-  /// The account that QEMU runs as, if libvirt reports it.
   package var emulator: Account?
   /// The security module that restricts which files VMs can access.
   package var confinement: Confinement?
@@ -223,7 +217,6 @@ package struct BridgeRecord: Hashable, Sendable {
   }
 }
 
-/// The observed state of a libvirt network.
 package struct NetworkRecord: Hashable, Sendable {
   package var name: String
   package var uuid: String
@@ -263,7 +256,6 @@ package struct NetworkRecord: Hashable, Sendable {
   }
 }
 
-/// The observed state of a storage pool.
 package struct PoolRecord: Hashable, Sendable {
   package var name: String
   package var uuid: String
@@ -282,7 +274,6 @@ package struct PoolRecord: Hashable, Sendable {
   }
 }
 
-/// The contents of an active storage pool.
 package struct PoolContents: Hashable, Sendable {
   package var path: String
   package var available: ByteCount
@@ -305,7 +296,6 @@ package struct PoolContents: Hashable, Sendable {
 /// The contents of a storage pool's directory, read while the pool is not defined in libvirt.
 package struct PoolDirectory: Sendable {
   package var contents: PoolContents
-  /// The complete volumes, by name.
   package var records: [String: VolumeRecord] = [:]
   /// The bytes of each requested volume that could be read, by name.
   package var downloads: [String: [UInt8]] = [:]
@@ -317,7 +307,6 @@ package struct PoolDirectory: Sendable {
 }
 
 extension PoolDefinition {
-  /// Returns the refusal to define the pool over a directory that contains `files`, if any.
   package func refusal(over files: [String]) -> ForgeError? {
     files.min().map { first in
       ForgeError(

@@ -1,5 +1,4 @@
 /// The ownership record in a domain's metadata. dcosforge never modifies a domain that lacks it.
-///
 /// Networks (before libvirt 9.8), pools and volumes have no metadata. A network or pool belongs to
 /// the cluster if its UUID is the one derived from the cluster's name. A volume belongs to the
 /// cluster if it is in the cluster's pool and follows dcosforge's naming scheme.
@@ -29,8 +28,7 @@ package struct VMMetadata: Hashable, Sendable {
   /// The snapshot that an unfinished restore still has to apply. Restoring it clears the name,
   /// because the snapshot's own metadata replaces this.
   package var pendingSnapshotRestore: String?
-  /// Whether a cluster file manages the VM, so that commands for the built-in default cluster must
-  /// not touch it.
+  /// Whether a cluster file manages the VM, which the built-in default cluster must not touch.
   package var isFromFile = false
   /// The `id` in the VM's cluster file, which dcosforge 0.3.0 and earlier did not record.
   package var clusterID: String?
@@ -49,8 +47,7 @@ package struct VMMetadata: Hashable, Sendable {
   package var keptSerials: [String] = []
   /// The labels of the authorized SSH keys, which dcosforge 0.1.0 and earlier did not record.
   package var keyLabels: [String] = []
-  /// The fingerprints of keys that were removed from `ssh.authorized_keys`. dcosforge 0.2.0 and
-  /// earlier did not record them.
+  /// The fingerprints of keys removed from `ssh.authorized_keys`, recorded only after 0.2.0.
   package var revokedKeys: Set<String> = []
 
   /// Copies from `former` the settings that only a step inside the node can change.
@@ -110,7 +107,6 @@ package struct VMMetadata: Hashable, Sendable {
     case trial
   }
 
-  /// Whether a `wipe --keep-data-disks` of the node is unfinished.
   package var isReimaging: Bool { pending.contains(.reimage) || pending.contains(.recovery) }
 
   package var isPendingReplacement: Bool { pending.contains(.replacement) }
@@ -152,8 +148,7 @@ package struct VMMetadata: Hashable, Sendable {
   }
 }
 
-/// A setting that is recorded when a VM is created, so that a later change in the cluster file is
-/// detected.
+/// A setting that is recorded when a VM is created, to detect changes in the cluster file.
 package enum MachinePart: String, CaseIterable, Sendable {
   case role
   case memory
@@ -185,7 +180,6 @@ package enum MachinePart: String, CaseIterable, Sendable {
 package enum ChangeRequirement: String, CaseIterable, Comparable, Sendable {
   /// A step inside the running node, which then records the setting in the VM's metadata.
   case live
-  /// A restart of the VM.
   case restart
   /// The return of the VM's original SSH keys, which are missing from the state directory.
   case keys
@@ -219,7 +213,6 @@ package struct MachineChange: Hashable, Sendable {
     self.role = role
   }
 
-  /// Returns the settings that differ, in the order of ``MachinePart``.
   package static func changes(from made: VMMetadata, to wanted: VMMetadata) -> [MachineChange] {
     MachinePart.allCases.compactMap { part in
       let old = made.parts[part] ?? "nothing"
@@ -261,7 +254,6 @@ package struct MachineChange: Hashable, Sendable {
 
   package var needsFileSystemChange: Bool { part == .disk || part == .dataDisks }
 
-  /// The reason why the change has its ``need``.
   package var reason: String {
     switch part {
     case .memory, .vcpus, .boot: "a running VM keeps the settings it was started with"

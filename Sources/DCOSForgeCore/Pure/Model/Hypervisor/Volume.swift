@@ -16,7 +16,6 @@ package struct VolumeRecord: Hashable, Sendable {
   package var name: String
   /// The virtual size.
   package var capacity: ByteCount
-  /// The space that the volume occupies on the host.
   package var allocation: ByteCount
   /// The time of the last write in seconds since 1970, if libvirt reports it.
   package var modified: Int64?

@@ -26,8 +26,8 @@ package struct Workstation: Hashable, Sendable {
     case noQEMUImg, noDnsmasq, noIptables, noNft, noTun, noVirtlogd
     /// Another program that listens on the DNS port over TCP on all IPv4 addresses.
     case dnsPortTaken
-    /// Another socket on the port on all addresses. Its options cannot be read, and may still allow
-    /// dnsmasq to bind.
+    /// Another socket that is bound to the port on all addresses. Its options cannot be read, and
+    /// may still allow dnsmasq to bind.
     case dnsPortBound, dhcpPortBound
     case ufwEnabled
     /// The firewall backend that libvirt's network.conf selects.
@@ -59,7 +59,6 @@ package struct Workstation: Hashable, Sendable {
   package var routes: [Route]
   /// Whether the kernel's clock is synchronized, if the kernel reports it.
   package var isClockSynchronised: Bool?
-  /// The reason why ``isClockSynchronised`` could not be read.
   package var clockError = ""
   /// The expected path of the KVM device, or nil to skip its check.
   package var kvmDevice: String?

@@ -6,12 +6,11 @@ package struct AuthorizedKey: Hashable, Sendable {
   /// The Base64 text that identifies the key regardless of its options and comment.
   package let blob: String
   package let type: String
-  /// The options before the key type, or nil if sshd skips the line as they are not one field.
+  /// The options, or nil if they are not a single field, which makes sshd skip the line.
   package let options: String?
   /// Everything after the key, including whitespace.
   package let comment: String
 
-  /// Parses a line, or returns nil for a comment or a line without a key.
   package init?(_ line: String) {
     let first = Self.field(of: line.drop(while: \.isWhitespace), endedBy: " \t")
     let fields = [first] + line[first.endIndex...].split(whereSeparator: \.isWhitespace)
@@ -32,8 +31,7 @@ package struct AuthorizedKey: Hashable, Sendable {
     comment = String(line[words[index].endIndex...])
   }
 
-  /// Finds the key blob by its prefix `AAAA`, which encodes the leading zeros of the key type's
-  /// four-byte length.
+  /// Finds the key by its prefix `AAAA`, the leading zeros of the key type's four-byte length.
   private static func indexOfKey(in words: [Substring]) -> Int? {
     words.indices.dropFirst().first { index in
       words[index].hasPrefix("AAAA")

@@ -11,7 +11,6 @@ package struct ClusterKeys: Hashable, Sendable {
     }
   }
 
-  /// An Ed25519 host key pair.
   package struct HostKey: Hashable, Sendable {
     /// The content of the OpenSSH private key file, which must be kept secret.
     package var privateText: String

@@ -20,7 +20,6 @@ package enum HostKey {
     "\(algorithm) \(base64(of: publicKey))"
   }
 
-  /// Returns the 32 bytes of the key in a line of a `.pub` file, if it is an Ed25519 key.
   package static func publicKey(inLine line: String) -> [UInt8]? {
     let words = line.split(separator: " ")
     guard words.count > 1, words[0] == algorithm, let blob = Data(base64Encoded: String(words[1])),
@@ -34,13 +33,11 @@ package enum HostKey {
     fingerprint(ofBlob: blob(of: publicKey))
   }
 
-  /// Returns the fingerprint of a key of any type, given in SSH's wire format.
   package static func fingerprint(ofBlob blob: [UInt8]) -> String {
     let text = Data(SHA256.digest(of: blob)).base64EncodedString()
     return "SHA256:" + text.prefix { $0 != "=" }
   }
 
-  /// Returns a line for a `known_hosts` file, without the final newline.
   package static func knownHostsLine(address: String, port: Int, publicKey: [UInt8]) -> String {
     let host = port == 22 ? address : "[\(address)]:\(port)"
     return "\(host) \(line(of: publicKey))"

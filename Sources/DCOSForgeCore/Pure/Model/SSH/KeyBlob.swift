@@ -6,7 +6,6 @@ package struct KeyBlob {
   package let type: String
   private let fields: [ArraySlice<UInt8>]
 
-  /// Parses a blob, which must have exactly the number of fields that its key type requires.
   package init?(_ base64: String) {
     guard var rest = Data(base64Encoded: base64).map({ [UInt8]($0)[...] }) else { return nil }
     var fields: [ArraySlice<UInt8>] = []

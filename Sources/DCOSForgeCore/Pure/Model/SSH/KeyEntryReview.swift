@@ -1,8 +1,7 @@
 import ForgeSupport
 
-/// A search for mistakes that would make sshd reject or misread an entry of `ssh.authorized_keys`.
-/// The rules follow auth2-pubkey.c, auth-options.c, addrmatch.c and sshkey.h of OpenSSH 7.4 and
-/// later.
+/// A search for mistakes that make sshd reject or misread an entry of `ssh.authorized_keys`. It
+/// follows auth2-pubkey.c, auth-options.c, addrmatch.c and sshkey.h of OpenSSH 7.4 and later.
 package struct KeyEntryReview {
   /// A problem with an entry. The message completes a sentence that begins with its key path.
   package typealias Fault = (id: String, message: String, hint: String)
@@ -127,7 +126,6 @@ package struct KeyEntryReview {
     }
   }
 
-  /// Returns advice on fixing an option's value, or nil if sshd accepts the value.
   private static func remedy(forOption name: String, _ assignment: Substring) -> String? {
     guard valued.contains(name) else { return assignment.isEmpty ? nil : "it takes no value" }
     let parts = String(assignment).replacing("\\\"", with: "'")
@@ -154,8 +152,7 @@ package struct KeyEntryReview {
     }
   }
 
-  /// Returns whether an item of a `from` option is an address, range or address pattern. A host
-  /// name would never match, because the seed image sets `UseDNS no`.
+  /// Rejects host names, which never match because the seed image sets `UseDNS no`.
   private static func isSource(_ item: Substring) -> Bool {
     let pattern = item.trimmingPrefix("!")
     if pattern.contains(":") { return pattern.allSatisfy { $0.isHexDigit || ":./*?".contains($0) } }

@@ -1,6 +1,6 @@
 package import ForgeSupport
 
-/// The content of an upload, taken from memory or from a local file.
+/// The content of an upload.
 package enum ByteSource: Hashable, Sendable {
   case bytes([UInt8])
   /// An entire local file, with its checksum if that was computed earlier.

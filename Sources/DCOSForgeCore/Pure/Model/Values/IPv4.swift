@@ -46,7 +46,6 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
     guard address.rawValue & ~mask.rawValue == 0 else { return nil }
   }
 
-  /// Parses CIDR notation such as `10.1.1.0/24`.
   package init?(_ text: some StringProtocol) {
     let parts = text.split(separator: "/", omittingEmptySubsequences: false)
     guard parts.count == 2, let address = IPv4Address(parts[0]), parts[1].utf8.count <= 2,
@@ -65,12 +64,10 @@ package struct IPv4Network: Hashable, Sendable, CustomStringConvertible {
     IPv4Address(rawValue: address.rawValue | ~mask.rawValue)
   }
 
-  /// Returns whether the address is in the network, counting the network and broadcast addresses.
   package func contains(_ candidate: IPv4Address) -> Bool {
     candidate.rawValue & mask.rawValue == address.rawValue
   }
 
-  /// Returns whether a host may use the address.
   package func isHost(_ candidate: IPv4Address) -> Bool {
     contains(candidate) && (prefixLength > 30 || (candidate != address && candidate != broadcast))
   }
@@ -86,7 +83,6 @@ package struct MACAddress: Hashable, Sendable, CustomStringConvertible {
   /// The 48 bits, with the first octet as the most significant.
   package let rawValue: UInt64
 
-  /// Parses six hexadecimal octets separated by colons.
   package init?(_ text: some StringProtocol) {
     let parts = text.split(separator: ":", omittingEmptySubsequences: false)
     guard parts.count == 6 else { return nil }

@@ -8,14 +8,12 @@ package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertibl
   package static func gibibytes(_ number: Int64) -> ByteCount { ByteCount(bytes: number << 30) }
   package static func mebibytes(_ number: Int64) -> ByteCount { ByteCount(bytes: number << 20) }
 
-  /// The units, from largest to smallest.
   static let units: [(suffix: String, shift: Int64)] = [
     ("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10),
   ]
 
-  /// Parses a whole number with a unit, such as `8GiB`, `512 MiB`, `8G`, `8Gi` or `8gb`. Every unit
-  /// is binary, which matches how memory is sold and how QEMU reads sizes. A number without a unit
-  /// is rejected as ambiguous.
+  /// Parses a whole number with a unit, such as `8GiB`, `512 MiB`, `8G` or `8gb`. Every unit is
+  /// binary, as for memory modules and in QEMU. A bare number is rejected as ambiguous.
   package init?(_ text: some StringProtocol) {
     var digits = text.prefix { !$0.isLetter }
     let written = text.dropFirst(digits.count).lowercased()
@@ -44,7 +42,6 @@ package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertibl
   }
 }
 
-/// A DC/OS version, such as 1.11.2.
 package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConvertible {
   package static let `default` = DCOSVersion(1, 11, 2)
 
@@ -58,7 +55,6 @@ package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConverti
     self.patch = patch
   }
 
-  /// Parses three decimal numbers separated by dots.
   package init?(_ text: some StringProtocol) {
     let parts = String(text).utf8.split(
       separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
@@ -82,7 +78,6 @@ package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConverti
 package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
   package let description: String
 
-  /// Parses 64 hexadecimal digits of either case.
   package init?(_ text: some StringProtocol) {
     guard text.utf8.count == 64, text.allSatisfy({ $0.isASCII && $0.isHexDigit }) else {
       return nil
@@ -90,7 +85,6 @@ package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
     self.description = text.lowercased()
   }
 
-  /// Creates the checksum of the bytes that have been hashed so far.
   package init(_ hash: borrowing SHA256) { self.description = Self.hexadecimal(hash.digest) }
 
   package init(hashing bytes: [UInt8]) {

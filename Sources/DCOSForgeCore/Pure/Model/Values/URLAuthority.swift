@@ -1,10 +1,8 @@
-/// The host and port of a URL of the form `scheme://user@host:port/path`, where only the host is
-/// required. It accepts text that a URL parser would reject, so that an error message can say what
-/// is wrong.
+/// The host and port of a URL such as `scheme://user@host:port/path`, or of a bare host. It accepts
+/// text that a URL parser would reject, so that an error message can say what is wrong.
 package struct URLAuthority: Hashable, Sendable {
   /// A name, an IPv4 address, or an IPv6 address in brackets.
   package let host: String
-  /// The text after the colon that follows the host, if there is a colon.
   package let port: String?
 
   package init(of url: some StringProtocol) {
@@ -18,7 +16,6 @@ package struct URLAuthority: Hashable, Sendable {
     port = colon.map { String(place[$0...].dropFirst()) }
   }
 
-  /// The reason, if any, why the host or port is malformed.
   package var fault: String? { hostFault ?? portFault }
 
   package var hostFault: String? {

@@ -23,7 +23,6 @@ package struct AuthorizeReport: Hashable, Sendable {
   /// The file that records which cluster and node an existing machine belongs to.
   package static let claimPath = "/var/lib/dcosforge/claim"
 
-  /// Whether the account did not already authorize the key.
   package var isNew: Bool
   /// The other cluster and node that the machine belongs to. If it is set, nothing was changed.
   package var other: String?
@@ -37,12 +36,10 @@ package struct AuthorizeReport: Hashable, Sendable {
     other = record.state == "claimed" ? record.other ?? "" : nil
   }
 
-  /// Returns the output that a node would print after authorizing a key.
   package static func text(isNew: Bool) -> String {
     NodeReport.line(Record.kind, Record(state: isNew ? "added" : "present")) + NodeReport.end
   }
 
-  /// Returns the output of a machine that belongs to another cluster or node.
   package static func text(claimedBy other: String) -> String {
     NodeReport.line(Record.kind, Record(state: "claimed", other: other)) + NodeReport.end
   }

@@ -14,7 +14,6 @@ package struct ChecksumReport: Hashable, Sendable {
     "sha256sum < \(path.shellQuoted) 2>/dev/null | cut -d' ' -f1"
   }
 
-  /// Returns the output that a node would print for this checksum, or for a missing file if nil.
   package static func text(_ sum: SHA256Sum?) -> String {
     sum.map { $0.description + "\n" } ?? ""
   }

@@ -7,8 +7,6 @@ extension NodeScript {
 }
 
 /// The state of a node's clock according to `adjtimex`, which DC/OS's check-time also uses.
-/// ``NodeTask/clock``, ``NodeTask/facts(_:)`` and ``NodeTask/readHealth(_:)`` print it as the
-/// record `clock`.
 package struct ClockRecord: Hashable, Codable, Sendable {
   private enum CodingKeys: String, CodingKey {
     case isSynchronised = "synchronised"
@@ -50,14 +48,12 @@ extension ClockRecord {
   /// The ``source`` of a time server that trusts its own clock, as the bootstrap node may.
   package static let local = "local"
 
-  /// Parses the output of ``NodeTask/clock``.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the clock"
     let report = try NodeReport(result, of: action, on: node.description)
     self = try report.record(Self.kind, of: action, on: node.description)
   }
 
-  /// Returns the output that a node would print for this record.
   package static func text(_ record: Self) -> String {
     NodeReport.line(kind, record) + NodeReport.end
   }

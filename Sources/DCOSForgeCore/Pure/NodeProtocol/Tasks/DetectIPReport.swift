@@ -51,7 +51,6 @@ package struct DetectIPReport: Hashable, Sendable {
   /// The time that DC/OS's own health check gives the script.
   package static let limitMilliseconds = 1000
 
-  /// The runs, oldest first.
   package var runs: [Record]
 
   package init(runs: [Record]) {
@@ -66,12 +65,10 @@ package struct DetectIPReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the output that a node would print after these runs.
   package static func text(_ runs: [Record]) -> String {
     runs.map { NodeReport.line(Record.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// Returns the problems that would keep DC/OS from getting the planned address.
   package func findings(planned: IPv4Address, isMaster: Bool = false) -> [String] {
     guard let last = runs.last else { return ["the script was not run"] }
     var findings: [String] = []
@@ -94,8 +91,7 @@ package struct DetectIPReport: Hashable, Sendable {
     return findings
   }
 
-  /// Returns an error if DC/OS could not use the script on this node. Only a timeout is retryable,
-  /// because the node may be busy.
+  /// Returns an error if DC/OS could not use the script. A busy node's timeout is retryable.
   package func failure(
     of script: String, on node: NodeSpec, genconf: String
   ) -> ForgeError? {

@@ -28,8 +28,7 @@ package enum ZooKeeperRepair: Hashable, Sendable {
   case repairEpochs
   /// A move of all ZooKeeper data out of the way, so that ZooKeeper starts without any.
   case reset
-  /// A read-only listing, as ``SystemVolumes``, of those persistent volumes that ZooKeeper's data
-  /// does not mention.
+  /// A read-only listing of those volumes that ZooKeeper's data does not mention.
   case listUnknown(volumes: [String])
 }
 
@@ -45,7 +44,6 @@ package struct MaintenanceReport: Codable, Hashable, Sendable {
     detail = detail.shortened(to: 600)
   }
 
-  /// The output that a node prints for this result.
   package var text: String { NodeReport.line("done", self) + NodeReport.end }
 }
 

@@ -43,7 +43,6 @@ extension NodeScript {
   }
 }
 
-/// The result of ``NodeTask/runScript(_:)``.
 package struct ScriptReport: Hashable, Codable, Sendable {
   private static let kind = "script"
 
@@ -85,6 +84,5 @@ package struct ScriptReport: Hashable, Codable, Sendable {
       ])
   }
 
-  /// The output that a node would print for this result.
   package var text: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }

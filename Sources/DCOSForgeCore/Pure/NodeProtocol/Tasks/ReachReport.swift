@@ -15,9 +15,7 @@ extension NodeScript {
 package struct ReachReport: Sendable {
   package struct Record: Codable, Hashable, Sendable {
     package var address: String
-    /// Whether the peer replied to small packets.
     package var small: Bool
-    /// Whether the peer replied to large packets.
     package var large: Bool
     /// The MAC address that replied, or empty if the peer is behind a router.
     package var hardware: String
@@ -45,8 +43,7 @@ package struct ReachReport: Sendable {
     peers = report.records(Self.kind)
   }
 
-  /// Returns an error if the network to a peer would not work for DC/OS. Peers in `mayBeOff` are
-  /// checked only if they respond.
+  /// Returns an error if DC/OS could not reach a peer. Those in `mayBeOff` need not respond.
   package func failure(
     on node: NodeName, to wanted: [NodeSpec], mayBeOff: [NodeSpec] = []
   ) -> ForgeError? {
@@ -78,7 +75,6 @@ package struct ReachReport: Sendable {
       ])
   }
 
-  /// Returns the output that the node script would print for these peers.
   package static func text(_ peers: [Record]) -> String {
     peers.map { NodeReport.line(kind, $0) }.joined() + NodeReport.end
   }

@@ -6,14 +6,11 @@ extension NodeScript {
   }
 }
 
-/// The result of sealing a VM's disk, which removes its machine-specific identity. The script
-/// prints only the `end` record before the VM powers off.
+/// The result of sealing a VM's disk, which removes its machine-specific identity.
 package enum SealReport {
-  /// Throws unless the script succeeded. It fails on a node that has DC/OS.
   package static func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     _ = try NodeReport(result, of: "sealing the disk", on: node.description)
   }
 
-  /// The script's output after a success.
   package static var text: String { NodeReport.end }
 }

@@ -33,7 +33,6 @@ package struct BackupArchive: Hashable, Sendable {
     self.release = release
   }
 
-  /// Returns whether a node runs the DC/OS version that the backup was taken from.
   package func hasVersion(of node: NodeDescription) -> Bool {
     guard release.isEmpty else { return release == node.release }
     // Without a recorded version, the package IDs are compared instead. The DC/OS version

@@ -14,7 +14,6 @@ package struct Restoration: Hashable, Sendable {
   package var epoch: Int64 = 0
   private var rebuilds = false
 
-  /// Creates a restoration of everything that the backup contains.
   package init(_ backup: BackupArchive) {
     self.backup = backup
     stores = backup.stores
@@ -30,9 +29,8 @@ package struct Restoration: Hashable, Sendable {
     rebuilds = true
   }
 
-  /// Returns a ZooKeeper epoch that is higher than any epoch a client can have seen, even if no
-  /// master remembers it, as after `wipe --all`. The epoch is the number of minutes since 1970,
-  /// which exceeds the number of elections in any real ensemble.
+  /// Returns an epoch above any that a client has seen, even if all masters were wiped. It is the
+  /// number of minutes since 1970, which exceeds the number of elections in any real ensemble.
   package static func epoch(atMilliseconds now: Int64) -> Int64 { now / 60_000 }
 
   /// The databases that are replaced while their servers are stopped.

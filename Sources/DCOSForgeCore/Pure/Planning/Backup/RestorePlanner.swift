@@ -8,7 +8,6 @@ struct RestorePlanner {
   let restoration: Restoration
   let step: StepFactory
 
-  /// The most task IDs shown per agent, and the most volumes shown in a refusal.
   private static let listedTasks = 10
   private static let listedVolumes = 50
 
@@ -193,9 +192,8 @@ struct RestorePlanner {
 }
 
 extension Loss {
-  /// Returns the loss of each given persistent volume. Marathon and schedulers built on
-  /// dcos-commons destroy every volume that they do not know (`OfferMatcherReconciler.scala`,
-  /// `OfferProcessor.java`).
+  /// Returns the volumes as losses, because Marathon and dcos-commons schedulers destroy those that
+  /// they do not know (`OfferMatcherReconciler.scala`, `OfferProcessor.java`).
   static func erasures(of volumes: Set<PersistentVolume>, in spec: ClusterSpec) -> [Loss] {
     let names = Dictionary(spec.members.map { ("\($0.address)", $0.name) }) { first, _ in first }
     return volumes.sorted {

@@ -11,8 +11,7 @@ package struct RetryPolicy: Hashable, Sendable {
   package static let hypervisor = RetryPolicy(attempts: 3, firstDelay: .seconds(2))
   /// The policy for building a prepared layer, which starts from scratch on every attempt.
   static let layer = RetryPolicy(attempts: 2, firstDelay: .seconds(3))
-  /// The policy for node scripts, which are repeated if the SSH connection breaks. That is safe
-  /// because each script checks first and does only what is missing.
+  /// The policy for node scripts, which are idempotent and are repeated if SSH disconnects.
   static let node = RetryPolicy(attempts: 5, firstDelay: .seconds(3))
   /// The policy for DC/OS's own setup, during which a node may be unresponsive for a long time.
   static let install = RetryPolicy(attempts: 10, firstDelay: .seconds(3))

@@ -10,13 +10,10 @@ package enum Stage: String, CaseIterable, Sendable, Comparable {
   case bootstrap
   /// DC/OS's own preflight checks on every master and agent.
   case preflight
-  /// The installation of DC/OS on all masters.
   case masters
-  /// The check of the ZooKeeper quorum.
   case quorum
   /// The installation of DC/OS on all agents, until the Mesos leader lists each one.
   case agents
-  /// The check that every component is healthy.
   case health
 
   package static func < (one: Stage, other: Stage) -> Bool { one.ordinal < other.ordinal }
@@ -31,7 +28,6 @@ package enum StepKind: String, CaseIterable, Sendable {
   case adopt
   case network
   case pool
-  /// The upload of the base image to the storage pool.
   case baseImage = "base-image"
   /// The draining of an agent whose VM is about to be removed. It requires DC/OS 2.0 or later.
   case drain
@@ -105,7 +101,6 @@ package enum StepKind: String, CaseIterable, Sendable {
   case preflight
   /// The unpacking of the DC/OS packages next to `/opt/mesosphere`, ahead of the installation.
   case stagePackages = "stage-packages"
-  /// The download of the packages for an upgrade.
   case fetchPackages = "fetch-packages"
   /// A block that keeps a new master's databases from starting until it has the survivor's data.
   case fenceMaster = "fence-master"
@@ -125,9 +120,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   /// The copying of Mesos's replicated log from a master that has it, so that a quorum has it.
   case copyReplicatedLog = "copy-replicated-log"
   case quorum
-  /// The restore of etcd's v2 API keys.
   case restoreEtcdKeys = "restore-etcd-keys"
-  /// The restore of the IAM database.
   case restoreUsers = "restore-users"
   /// The restore of Mesos's quotas, weights and maintenance schedule.
   case restoreMesos = "restore-mesos"

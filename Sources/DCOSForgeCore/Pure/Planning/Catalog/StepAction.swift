@@ -1,7 +1,6 @@
 package import ForgeModel
 
-/// What a step does, with its node or hypervisor and all that the planner has decided for it.
-/// ``StepKind`` describes each step.
+/// A step with all that the planner has decided for it. ``StepKind`` describes each step.
 package enum StepAction: Hashable, Sendable {
   case network(on: String)
   case pool(on: String)
@@ -47,8 +46,7 @@ package enum StepAction: Hashable, Sendable {
   case prerequisites(NodeName)
   case ipDetect(NodeName)
   case reachPeers(NodeName)
-  /// `leaving` agents are not in the cluster file, and an earlier upgrade left `excused` ones
-  /// unfinished.
+  /// `leaving` agents are not in the cluster file. `excused` ones have an unfinished upgrade.
   case upgradeGate(leaving: Set<IPv4Address>, excused: Set<IPv4Address>)
   case backup
   case uploadInstaller(NodeName)
@@ -188,7 +186,6 @@ package struct FormerAgent: Hashable, Sendable {
 }
 
 extension FormerAgent {
-  /// Creates the agent of `vm`. A valid `id`, as the agent reported it, overrides the metadata's.
   init(_ vm: VM, id: String?) {
     self.init(metadata: vm.metadata, hypervisor: vm.record.hypervisor, ownsAddress: true)
     if let id, VMMetadata.isAgentID(id) { metadata.agentID = id }

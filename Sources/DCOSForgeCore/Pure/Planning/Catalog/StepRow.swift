@@ -49,21 +49,17 @@ package struct StepRow: Sendable {
     self.output = output
   }
 
-  /// Whether a kind of step runs once per cluster, per hypervisor, or per node.
   package enum Extent: Hashable, Sendable {
     case once
     case eachHypervisor
-    /// One step for each of these nodes that needs it.
     case each(Nodes)
   }
 
-  /// A group of nodes, selected by role.
   package enum Nodes: Sendable {
     case bootstrap, masters, agents
     case privateAgents
     /// The masters and agents.
     case members
-    /// Every node, including the bootstrap node.
     case nodes
     /// The nodes that were removed from the cluster file.
     case departed
@@ -87,8 +83,7 @@ package struct StepRow: Sendable {
     case step(StepKind)
     /// The steps of this kind on all nodes in the group.
     case all(StepKind, of: Nodes)
-    /// The steps that the planner itself selects and adds. The string describes them for the
-    /// manual.
+    /// The steps that the planner itself selects. The string describes them for the manual.
     case some(StepKind, of: Nodes, String)
     /// Every step of every other kind, except those listed. The planner adds them itself.
     case everything(but: [StepKind])
@@ -106,7 +101,8 @@ package enum StepValue: String, Sendable {
 }
 
 /// A concurrency limit, named after its key under `parallel` in the cluster file. Every step also
-/// counts against `parallel.steps`, while `parallel.preparations` counts nodes.
+/// counts against `parallel.steps`. `parallel.preparations` is no lane, because it limits nodes,
+/// not steps.
 package enum Lane: Int, CaseIterable, Sendable {
   case steps, machines, transfers, installs
 

@@ -12,12 +12,10 @@ final class ClusterInventory: Sendable {
   let departed: [VM]
   /// The cluster's VMs by the address that they were created with.
   let machines: [IPv4Address: [VM]]
-  /// The domains that have each node's metadata or domain name.
   private let domains: [NodeName: [DomainRecord]]
   let placement: Placement
   /// The volumes in the cluster's pool by hypervisor, with no entry for an inactive pool.
   let volumes: [String: Set<String>]
-  /// The volumes of prepared layers by hypervisor.
   let layers: [String: Set<String>]
   /// The hypervisors on which the cluster's pool contains none of the VMs' disks.
   let hypervisorsWithEmptyPool: Set<String>
@@ -25,7 +23,6 @@ final class ClusterInventory: Sendable {
   /// The snapshots by domain UUID.
   let snapshots: [String: [SnapshotRecord]]
   let keptDisksByNode: [NodeName: [KeptDisk]]
-  /// The disk usage by hypervisor.
   let diskUsage: [String: DiskUsage]
   let networkUsage: NetworkUsage
   let ownership: ClusterOwnership
@@ -92,7 +89,6 @@ final class ClusterInventory: Sendable {
     hypervisors[name]?.pools.first { $0.uuid == blueprint.identity.poolUUID }
   }
 
-  /// Returns whether the node's next VM starts from a prepared layer that is already built.
   func hasLayer(for node: NodeSpec) -> Bool {
     blueprint.diskVolume(node, among: layers[placement[node.name], default: []]).backing
       != blueprint.baseVolume.name

@@ -39,7 +39,6 @@ package struct ClusterOwnership: Sendable {
 
   private var hasAnyKey: Bool { vmMetadata.contains { hasUserKey(of: $0) || hasHostKey(of: $0) } }
 
-  /// The error with which every command refuses VMs that belong to another cluster.
   package var refusal: ForgeError? { refusal(comparingIDs: true) }
 
   /// Returns a refusal if the VMs belong to another cluster. `adopt` need not compare cluster IDs,
@@ -76,7 +75,6 @@ package struct ClusterOwnership: Sendable {
       code: .otherCluster)
   }
 
-  /// Returns whether the VMs share a node with the cluster file, and match its keys or ID.
   private func isOwn(_ vmMetadata: [VMMetadata], comparingIDs: Bool) -> Bool {
     let hasKey = vmMetadata.contains { hasUserKey(of: $0) || hasHostKey(of: $0) }
     let hasID = vmMetadata.contains { $0.clusterID == spec.id }
@@ -92,7 +90,6 @@ package struct ClusterOwnership: Sendable {
     spec.node(metadata.node)?.address == metadata.address
   }
 
-  /// An error if the state directory has none of the cluster's keys.
   package var missingKeys: ForgeError? {
     vmMetadata.isEmpty || hasAnyKey ? nil : keys.missingUserKey(on: spec.name)
   }

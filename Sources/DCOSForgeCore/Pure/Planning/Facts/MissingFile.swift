@@ -50,7 +50,6 @@ extension WantedCluster {
     missing[file] = reason
   }
 
-  /// Returns the first missing file that the plan needs.
   package func missingFile(for plan: Plan) -> (file: InputFile, reason: MissingFile)? {
     guard !missing.isEmpty, plan.refusals.isEmpty else { return nil }
     var kinds = Set(plan.steps.map(\.id.kind))
@@ -84,7 +83,6 @@ extension WantedCluster {
     return wanted
   }
 
-  /// Returns the checksum of the image that most VMs use or, without VMs, of the only base image.
   private func imageInPool(_ observed: ObservedCluster) -> SHA256Sum? {
     let vms = ClusterIdentity(spec).owned(among: observed.domains).map(\.metadata)
     let used = (vms.isEmpty ? observed.keptDisks.compactMap(\.metadata) : vms)
@@ -96,7 +94,6 @@ extension WantedCluster {
 }
 
 extension [String: ObservedHypervisor] {
-  /// Returns the base image checksum that starts with `prefix`, if exactly one does.
   func baseImage(prefix: String?) -> SHA256Sum? {
     let volumes = values.flatMap { $0.poolContents?.volumes ?? [] }
     let sums = Set(volumes.compactMap(Blueprint.baseImageChecksum)).filter {

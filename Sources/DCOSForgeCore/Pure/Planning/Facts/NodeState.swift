@@ -12,7 +12,6 @@ struct NodeState {
   var isAssumedInstalled = false
   /// Whether changes to the VM wait for the rolling restart, rather than precede the prerequisites.
   var needsRollingRestart = false
-  /// Whether the node gets a new domain over its existing system disk.
   var reusesSystemDisk: Bool { restoredMetadata != nil }
   /// The metadata for a new domain that boots from the node's existing system disk.
   var restoredMetadata: VMMetadata?
@@ -122,7 +121,6 @@ struct NodeState {
   /// Whether a master that is being reinstalled keeps the cluster's data on its data disks.
   var keepsMasterData: Bool { keepsDataDisks && storage.keepsMasterData }
 
-  /// Whether the node is a VM that has no disk from an earlier installation.
   var hasOnlyNewDisks: Bool {
     node.existing == nil && !reusesSystemDisk && !keepsDataDisks
       && retainedMetadata?.keptSerials.isEmpty != false
@@ -146,7 +144,6 @@ struct NodeState {
     }
   }
 
-  /// The reason to install DC/OS, or nil for a bootstrap, installed or broken node.
   var installReason: String? {
     guard node.role != .bootstrap, !isAssumedInstalled else { return nil }
     switch facts?.dcos {
@@ -157,7 +154,6 @@ struct NodeState {
     }
   }
 
-  /// The metadata of the system disk that the node keeps, or nil if it gets a new disk.
   var retainedMetadata: VMMetadata? {
     restoredMetadata ?? (transition.createsVM ? nil : vm?.metadata)
   }
@@ -169,7 +165,6 @@ struct NodeState {
     return facts.prerequisites.contains { $0.item == "docker:service" && !$0.needsFix }
   }
 
-  /// The VM whose system disk the plan replaces while keeping its data disks.
   var reimagedVM: VM? {
     if case .remake = transition, keepsDataDisks { vm } else { nil }
   }

@@ -210,7 +210,6 @@ extension ClusterInventory {
 }
 
 extension PoolRecord {
-  /// Returns whether a file is directly in the pool's directory.
   func containsPath(_ file: String) -> Bool {
     path.map { file.isSamePath(as: "\($0)/\(file.fileName)") } ?? false
   }

@@ -5,9 +5,7 @@ package import ForgeNodeProtocol
 /// The observed state of a cluster's hypervisors and nodes. Anything that could not be queried is
 /// treated as unknown, never as absent.
 package struct ObservedCluster: Sendable {
-  /// The result of trying to read a node's facts over SSH.
   package enum Node: Hashable, Sendable {
-    /// A node that was not queried, because its VM is not running.
     case notRunning
     /// A node that should be running, but did not respond.
     case unreachable(ForgeError)
@@ -32,8 +30,7 @@ package struct ObservedCluster: Sendable {
   package var survey = AgentSurvey()
   /// The persistent volumes that a planned rebuild would destroy, as the survivor lacks them.
   package var volumesLostByRebuild = AgentSurvey()
-  /// The bootstrap node's `genconf/`, fetched only if the recorded inputs differ from the local
-  /// ones.
+  /// The bootstrap node's `genconf/`, fetched only if the recorded and local inputs differ.
   package var generatedConfig: GenconfFiles?
   /// The Mesos leader's list of agents, fetched only for `up`.
   package var agentList: AgentsReport?
@@ -77,7 +74,6 @@ package struct ObservedCluster: Sendable {
     return spec.nodes.filter { $0.existing == nil && !seen.contains($0.name) }
   }
 
-  /// Returns the error for work that cannot proceed while some hypervisors are unreachable.
   package func hostError(_ summary: String, on subjects: [String]) -> ForgeError {
     let causes = unreachable.sorted { $0.key < $1.key }
     return ForgeError(
@@ -96,7 +92,6 @@ package struct ObservedCluster: Sendable {
   }
 }
 
-/// The observed state of one hypervisor.
 package struct ObservedHypervisor: Sendable {
   package var host: HostFacts
   package var networks: [NetworkRecord]

@@ -1,7 +1,6 @@
 package import ForgeModel
 
-/// A wipe that has taken hold of a node, but has not erased its old disks. Every command that
-/// encounters one reports it.
+/// A wipe that has taken hold of a node, but has not erased its old disks.
 package struct UnfinishedWipe: Hashable, Sendable {
   enum Progress: Sendable {
     /// The stage between powering the old VM off and removing it, or between two masters.
@@ -22,7 +21,6 @@ package struct UnfinishedWipe: Hashable, Sendable {
   /// The persistent volumes on the old disks in words, or nil if there are none.
   var volumes: String?
 
-  /// Whether the node still has the VM and the system disk from before the wipe.
   package var holdsOldVM: Bool { progress == .oldVMExists || progress == .reimaging }
 
   /// The node's state, with one command to finish the wipe and, if possible, one to undo it.
@@ -51,7 +49,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
   }
 }
 
-/// What the cluster's kept disks and unfinished wipes mean for the operator.
+/// The unfinished wipes, notes and possible undos to report about the cluster's kept disks.
 package struct KeptData: Sendable {
   /// The unfinished wipes, in the order of the cluster file.
   package private(set) var wipes: [UnfinishedWipe] = []
@@ -143,7 +141,6 @@ package struct KeptData: Sendable {
 }
 
 extension VMMetadata {
-  /// Whether `wipe --keep-data-disks` has started on an agent that had a finished installation.
   var isReimageUndoable: Bool { pending.contains(.reimage) && !pending.contains(.installation) }
 }
 

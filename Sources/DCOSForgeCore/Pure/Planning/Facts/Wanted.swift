@@ -13,7 +13,6 @@ package struct WantedCluster: Hashable, Sendable {
   package var genconf: GenconfFiles
   /// The contents of the operator's certificates and scripts, by path.
   package var siteFiles: [String: String] = [:]
-  /// Whether the cluster comes from a cluster file, rather than being the built-in one.
   package var isFromFile = false
   /// The machine that runs dcosforge, or nil if it need not be checked.
   package var workstation: Workstation?
@@ -66,7 +65,6 @@ package struct LocalArtifact: Hashable, Sendable {
   /// The DC/OS version of an installer that was built from the commit of a published release.
   package var publishedVersion: DCOSVersion?
   package var isEnterprise = false
-  /// Whether the disk image has no code for a BIOS to run.
   package var bootsOnlyFromUEFI = false
   /// The image tags in a Docker archive, or nil if they are unknown.
   package var tags: [String]?
@@ -110,7 +108,6 @@ package struct GenconfFiles: Hashable, Sendable {
     self.others = others
   }
 
-  /// Creates the files as they would be read from `genconf/` after `import` has written them.
   package init(_ recovered: RecoveredGenconf) {
     var others = recovered.scripts
     let ipDetect = others.removeValue(forKey: "ip-detect") ?? []

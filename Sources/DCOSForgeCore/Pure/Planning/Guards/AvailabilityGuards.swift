@@ -48,7 +48,6 @@ package struct AvailabilityGuards {
     }
   }
 
-  /// The planned steps that may improve a master's health.
   private var masterSteps: [StepID] {
     let masters = spec.nodes(.master).map(\.name)
     return plan.steps.filter {
@@ -81,7 +80,6 @@ package struct AvailabilityGuards {
       "the masters have no quorum, so an agent that goes down may not rejoin", agents, blocker)
   }
 
-  /// Returns the nodes that `wipe` removes or reimages only after a `gate` step has passed.
   private func wipedNodes(after gate: StepKind) -> [NodeName] {
     guard applies, request.command == .wipe else { return [] }
     let erasures = plan.steps.filter {
@@ -91,8 +89,7 @@ package struct AvailabilityGuards {
       blueprint.replacement.nodes.union(request.reimaging).contains)
   }
 
-  /// A refusal, before anything is recorded, of a wipe whose nodes are known to be unable to
-  /// rejoin.
+  /// A refusal, before anything is recorded, to wipe nodes that are known to be unable to rejoin.
   var rejoinRefusal: ForgeError? {
     if let bootstrap = spec.bootstrap?.name, let seen = plan.unseen[bootstrap],
       case let nodes = wipedNodes(after: .serve), !nodes.isEmpty

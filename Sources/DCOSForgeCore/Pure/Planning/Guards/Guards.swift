@@ -86,7 +86,6 @@ struct Guards {
     }
   }
 
-  /// A refusal if the request could conflict with VMs or disks on unreachable hypervisors.
   private var hypervisorRefusal: ForgeError? {
     guard !observed.unreachable.isEmpty else { return nil }
     let hidden = masters(among: unlocated).map(\.description)
@@ -174,7 +173,10 @@ extension Request {
       return ForgeError(
         .refused, "cannot \(action.rawValue) a machine that dcosforge did not create",
         on: node.description,
-        next: [.external(.fixNode, "use its own hypervisor, or \(dcosforge: "exec")")],
+        next: [
+          .external(
+            .fixNode, "use its own hypervisor, or log in", command: .dcosforge(["ssh", node]))
+        ],
         disposition: .final)
     }
     let erased = existing.filter(nodes.union(reimaging + undoing).contains)

@@ -15,7 +15,6 @@ package enum Command: String, CaseIterable, Sendable {
     }
   }
 
-  /// Whether the command refuses VMs that carry the ID of another cluster with the same name.
   package var comparesClusterIDs: Bool {
     switch self {
     case .adopt: false

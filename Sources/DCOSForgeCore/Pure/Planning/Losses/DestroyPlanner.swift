@@ -78,7 +78,6 @@ struct DestroyPlanner {
     return refusals
   }
 
-  /// Returns the plan that erases the given kept disks and unused layers.
   func plan(deleting ids: [VolumeID], unreachable: [String: ForgeError]) -> Plan {
     let byID = Dictionary(grouping: inventory.keptDisks, by: \.id)
     let disks = ids.compactMap { byID[$0]?.first }
@@ -137,12 +136,10 @@ extension ClusterIdentity {
       + all.filter { isManagedVolumeName($0) && !(keepingImage && Self.isImage($0, among: all)) }
   }
 
-  /// Returns whether `destroy --keep-image` keeps the volume: a base image or its finished layer.
   package static func isImage(_ volume: String, among volumes: [String]) -> Bool {
     Blueprint.isBaseImage(volume) || PreparedLayer.isSealed(volume, among: volumes)
   }
 
-  /// Describes what `destroy` deletes from the cluster's pool, if anything.
   package func poolLossDescription(_ found: ObservedHypervisor, keepingImage: Bool) -> String? {
     guard found.pools.contains(where: { $0.uuid == poolUUID }) else { return nil }
     guard found.poolContents != nil else {

@@ -1,7 +1,6 @@
 package import ForgeModel
 
-/// The domains and qcow2 overlays that depend on each file of one hypervisor. The planner and
-/// `LossGate` consult it to decide whether a disk may be written or erased.
+/// The domains and qcow2 overlays that depend on each file of one hypervisor.
 package struct DiskUsage: Sendable {
   private struct Use {
     let domain: DomainRecord
@@ -92,7 +91,6 @@ package struct DiskUsage: Sendable {
     uses[path.fileName]?.first { $0.path.isSamePath(as: path) }?.domain
   }
 
-  /// Returns a refusal if the file backs another disk, or another domain is using it.
   package func refusal(writing path: String, by uuid: String, of node: NodeName?) -> ForgeError? {
     let subject = node?.description ?? ""
     if let overlay = overlays(of: path).first(where: { !isObsolete($0) }) {
@@ -138,9 +136,8 @@ package struct DiskUsage: Sendable {
         command: .virsh(["blockpull", user.name, target, "--wait"], uri: uri))
   }
 
-  /// Returns a refusal if another domain or overlay depends on a volume that is to be erased.
-  /// Domains whose UUIDs are in `own`, and volumes whose names are in `going`, are ignored because
-  /// they are removed too. A volume with a digest in its name is recognized under any path.
+  /// Returns a refusal if a domain outside `own` or an overlay outside `going` needs the volume.
+  /// Those UUIDs and names are removed too. A name with a digest is recognized under any path.
   package func refusal(
     erasing volume: VolumeID, besides own: Set<String>, with going: Set<String>
   ) -> ForgeError? {

@@ -27,7 +27,6 @@ package struct KeptDisk: Hashable, Sendable {
 
   var isSystemDisk: Bool { !id.name.contains(".data-") }
 
-  /// Whether an interrupted `wipe` was going to erase the disk.
   var isLeftByWipe: Bool { metadata?.pending.contains(.wiping) == true }
 
   var isOfGoneAgent: Bool { metadata?.pending.contains(.gone) == true }

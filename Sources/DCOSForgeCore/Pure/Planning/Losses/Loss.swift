@@ -22,7 +22,7 @@ package struct Loss: Hashable, Sendable {
     case device(String)
     /// The node's part of a cluster snapshot, by its name in libvirt.
     case snapshot(String)
-    /// Data on the node's disks, which themselves stay.
+    /// Data on the node's disks, as opposed to the disks themselves.
     case data
     /// A Mesos persistent volume, by its ID.
     case volume(String)
@@ -32,8 +32,7 @@ package struct Loss: Hashable, Sendable {
     case services
     /// The changes that were made to the node's DC/OS outside dcosforge.
     case drift
-    /// The ability to undo a wipe, which is lost if the old disks are erased before the new VM
-    /// exists.
+    /// The ability to undo a wipe, which is lost if the old disks go before the new VM exists.
     case undo
     /// The cluster's storage pool or network on a hypervisor.
     case shared(String, hypervisor: String)
@@ -116,7 +115,6 @@ package struct Consent: Sendable {
 
   package func unseen(among losses: [Loss]) -> [Loss] { losses.filter { !agreed.contains($0.key) } }
 
-  /// Returns whether a new plan with these losses needs no further confirmation.
   package func covers(_ losses: [Loss]) -> Bool {
     unseen(among: losses).allSatisfy { loss in
       switch scope {

@@ -64,7 +64,6 @@ struct LossAssessor {
       + vm.record.transientDevices.map { Loss(.detach, .device($0), of: node, $0) }
   }
 
-  /// Returns the losses from undefining a VM. Its disks are kept unless `erases` is true.
   func removal(of vm: VM, erases: Bool) -> [Loss] {
     let node = vm.metadata.node
     let kind = erases ? Loss.Kind.erase : .detach
@@ -82,7 +81,6 @@ struct LossAssessor {
       + (vm.record.state.hasLiveMemoryState ? powerOff(vm) : [])
   }
 
-  /// Returns the losses from erasing kept disks, including the persistent volumes on them.
   func erasure(of disks: [KeptDisk]) -> [Loss] {
     disks.map(\.erasure) + disks.flatMap(volumes.losses(on:))
   }
@@ -136,7 +134,6 @@ extension ForgeError {
 }
 
 extension AgentStateReport {
-  /// The most task names that a plan shows for one agent.
   private static let shownNames = 8
 
   /// A description of the running tasks, such as `3 tasks: db, web (2)`.

@@ -48,15 +48,14 @@ package struct NetworkUsage: Sendable {
       disposition: .final)
   }
 
-  /// Returns a refusal if another domain claims the node, MAC address or IP address of `vm`.
   package func refusal(starting vm: DomainRecord) -> ForgeError? {
     guard let metadata = vm.metadata else { return nil }
     return refusal(
       running: metadata.node, at: metadata.address, mac: vm.interfaces.first?.mac ?? "")
   }
 
-  /// Returns a refusal if the node has several VMs, or if another domain uses its MAC or IP
-  /// address. A domain that is off counts as a conflict only if `isNew` is true.
+  /// Returns a refusal if the node has several VMs, or another domain has its MAC or IP address. A
+  /// domain that is off counts only if `isNew` is true.
   package func refusal(
     running node: NodeName, at address: IPv4Address, mac: String, isNew: Bool = false
   ) -> ForgeError? {

@@ -19,7 +19,7 @@ struct VolumeLosses {
     return losses(of: volumes, on: metadata.node)
   }
 
-  /// Returns the VM's persistent volumes, or nil if neither its agent nor Mesos has told of them.
+  /// Returns the VM's persistent volumes, or nil if neither its agent nor Mesos reported them.
   func volumes(on vm: VM) -> Set<PersistentVolume>? {
     if let own = observed.agents[vm.metadata.node] { return own.volumes }
     guard !observed.hasNeverJoined(vm.metadata) else { return [] }
@@ -47,7 +47,6 @@ struct VolumeLosses {
     return listed.map { losses(of: $0.volumes, on: disk.node) } ?? unknownVolumesLoss(metadata)
   }
 
-  /// Returns the losses of the persistent volumes with these IDs on the node's system disk.
   func losses(ofIDs ids: [String], on node: NodeName) -> [Loss] {
     let known = observed.agents[node]?.volumes ?? []
     return ids.map { id in
@@ -91,7 +90,6 @@ struct VolumeLosses {
 }
 
 extension VMMetadata {
-  /// Whether a Mesos framework may have created a persistent volume on the node.
   package var mayHaveVolumes: Bool {
     role.isAgent && !hasNeverJoined
   }

@@ -31,9 +31,9 @@ struct ErasurePlanner {
     inventory.request.erasesDisks(of: node) && hostsWithoutSpace.contains(inventory.placement[node])
   }
 
-  /// Returns the disks and persistent volumes that a wipe erases on the node. They go before the
-  /// new VM is created if the pool is full. So do those of a replacement that never joined, because
-  /// an undo passes over them.
+  /// Returns the disks and persistent volumes that a wipe erases on the node. They are erased
+  /// before the new VM is created if the pool is full, or if they belong to a replacement that
+  /// never joined, because an undo skips those.
   func losses(of nodeState: NodeState, beforeNewVM: Bool) -> [Loss] {
     let node = nodeState.node.name
     guard inventory.request.erasesDisks(of: node) else { return [] }

@@ -17,7 +17,6 @@ struct HypervisorPlanner {
     }
   }
 
-  /// Returns the steps that create, start or change a hypervisor's network and pool.
   func infrastructureSteps(on name: String) -> [PlannedStep] {
     var steps: [PlannedStep] = []
     if let reason = networkReason(on: name) {

@@ -2,7 +2,7 @@ import ForgeModel
 
 /// The build of a prepared layer that a node waits for before its VM is created.
 struct LayerBuild: Hashable {
-  /// The node in whose place the temporary VM that builds the layer runs.
+  /// The node whose place the temporary builder VM takes.
   var builder: NodeName
   var isStaged: Bool
   /// The step that starts serving DC/OS's packages, if the build has to wait for them.
@@ -91,7 +91,6 @@ struct LayerPlanner {
     if shouldStagePackages, case .servedBy(let step) = packages { step } else { nil }
   }
 
-  /// The key of the nodes that share one layer.
   private struct Group: Hashable {
     let isBootstrap: Bool
     let disk: ByteCount

@@ -136,7 +136,6 @@ struct MachinePlanner {
     inventory.hasLayer(for: node) ? "; starts from a prepared layer" : ""
   }
 
-  /// Returns the states with `layerBuild` set on each node that builds or waits for a layer.
   func withLayers(_ nodeStates: [NodeState], _ packages: LayerPlanner.Packages) -> [NodeState] {
     LayerPlanner(inventory: inventory, packages: packages).assigningLayerBuilds(to: nodeStates) {
       $0.transition.createsVM && !$0.reusesSystemDisk && $0.node.canUsePreparedLayer
@@ -145,7 +144,6 @@ struct MachinePlanner {
     }
   }
 
-  /// Returns warnings about new or resized VMs that are too small for DC/OS.
   func sizeWarnings(_ nodeStates: [NodeState]) -> [String] {
     let nodes = nodeStates.filter { nodeState in
       let isNewNode =

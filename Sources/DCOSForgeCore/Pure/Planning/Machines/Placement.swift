@@ -1,8 +1,7 @@
 package import ForgeModel
 
 /// An assignment of each node's VM to a hypervisor. An existing VM stays where it is. New VMs are
-/// placed by each hypervisor's total memory and the memory allocated to VMs there. Free memory is
-/// not considered, because it differs each time it is read.
+/// placed by total and allocated memory, because free memory differs each time it is read.
 package struct Placement: Hashable, Sendable {
   package private(set) var hypervisors: [NodeName: String] = [:]
   /// The reason for each new VM's hypervisor, or none if the cluster has only one.
@@ -11,7 +10,7 @@ package struct Placement: Hashable, Sendable {
   private var hosts: [Host]
   /// The first agent of each hypervisor, in the order of the cluster file.
   private var firstAgents: [NodeName] = []
-  /// Each agent's successor in the cluster file, whose address it probes for another machine.
+  /// The next agent in the cluster file, whose address each agent probes to detect a conflict.
   package private(set) var nextAgents: [NodeName: NodeName] = [:]
 
   /// The nodes placed on one hypervisor. All memory values are in bytes.
@@ -54,7 +53,6 @@ package struct Placement: Hashable, Sendable {
     return room
   }
 
-  /// Places each node. `room` is the memory that domains outside the cluster leave on each host.
   package init(_ spec: ClusterSpec, fixedHypervisors: [NodeName: String], room: [String: ByteCount])
   {
     hosts = spec.hypervisors.map {

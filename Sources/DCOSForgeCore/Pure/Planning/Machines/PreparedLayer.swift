@@ -26,7 +26,6 @@ package struct PreparedLayer: Hashable, Sendable {
     volumes.contains(disk.name) && volumes.contains(seal.name)
   }
 
-  /// Returns the VM that builds the layer in the place of a node's `domain`.
   package func builder(inPlaceOf domain: DomainDefinition) -> DomainDefinition {
     var domain = domain
     domain.diskVolume = disk.name
@@ -39,13 +38,11 @@ package struct PreparedLayer: Hashable, Sendable {
     suffixes.map { String(volume.prefix { $0 != "." }) + $0 }
   }
 
-  /// Returns whether `volume` belongs to a layer whose disk and seal are both among `volumes`.
   package static func isSealed(_ volume: String, among volumes: some Collection<String>) -> Bool {
     owns(volume) && Self.volumes(of: volume).allSatisfy(volumes.contains)
   }
 
-  /// Returns whether a volume is named like a layer's disk or seal, even of an earlier cluster
-  /// file.
+  /// Returns whether the name is that of a layer's disk or seal, even from an earlier cluster file.
   package static func owns(_ volume: String) -> Bool {
     suffixes.contains { ending in
       guard volume.hasPrefix(prefix), volume.hasSuffix(ending) else { return false }

@@ -82,8 +82,6 @@ struct RemovalPlanner {
     return (hasTasks ? [drain] : []) + [markGone]
   }
 
-  /// Returns whether the node leaves Mesos and the ensemble gracefully, as all do that are not
-  /// wiped with `--force`.
   private func leavesGracefully(_ node: NodeSpec) -> Bool {
     !request.force || !inventory.replacement.nodes.contains(node.name)
   }
@@ -159,7 +157,6 @@ struct RemovalPlanner {
     ]
   }
 
-  /// Returns the `retire` steps for the nodes that were removed from the cluster file.
   func retirementSteps(requiring everything: [StepID]) -> [PlannedStep] {
     guard request.extent.uninspected(of: spec).isEmpty, request.command.canRunStep(.retire) else {
       return []
@@ -179,9 +176,8 @@ struct RemovalPlanner {
 }
 
 extension Plan {
-  /// Creates the plan that reactivates those of `agents` that are drained, and that no wipe has
-  /// taken hold of. They get their VMs' addresses in `spec`, because a wipe may have been meant to
-  /// change those.
+  /// Creates the plan that reactivates the drained `agents` that no wipe has taken hold of. They
+  /// get their VMs' addresses in `spec`, because a wipe may have been meant to change those.
   package init(
     reactivating agents: Set<NodeName>, among domains: [DomainRecord], of spec: inout ClusterSpec
   ) {

@@ -1,8 +1,8 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// A review of where `wipe --undo` returns a node to, and whether that would do harm. The command
-/// and all advice to run it ask this type, so that no advised undo is refused.
+/// A review of what `wipe --undo` would return a node to, and whether that would do harm. Both the
+/// command and all advice to run it use this type, so that no advised undo is refused.
 struct UndoReview {
   enum Target {
     /// The VM that the wipe has not removed yet.
@@ -22,9 +22,9 @@ struct UndoReview {
   let inventory: ClusterInventory
   let observed: ObservedCluster
   private(set) var targets: [NodeName: Target] = [:]
-  /// The nodes of wipes that have taken the masters' majority, which return only together. A single
-  /// old master has no quorum. The old masters have no app for the volumes of new agents, nor the
-  /// new masters for those of old agents.
+  /// The nodes that can only return together, because their wipes replaced a majority of masters. A
+  /// single old master has no quorum. The old masters have no app for the volumes of new agents,
+  /// nor the new masters for those of old agents.
   private(set) var inseparable: [NodeName] = []
 
   private var spec: ClusterSpec { inventory.spec }
@@ -58,7 +58,6 @@ struct UndoReview {
     return inventory.formerSystemDisk(of: node).map(Target.disk)
   }
 
-  /// Returns the nodes that must return together with `node`, including itself.
   func group(of node: NodeName) -> [NodeName] { inseparable.contains(node) ? inseparable : [node] }
 
   /// Returns the new VM that the undo would erase, if it may have joined the cluster.
@@ -67,7 +66,6 @@ struct UndoReview {
     return observed.hasNeverJoined(vm.metadata) ? nil : vm
   }
 
-  /// Returns a refusal if returning the node would do harm.
   func refusal(of node: NodeName, force: Bool) -> ForgeError? {
     guard case .disk(let disk)? = targets[node] else { return nil }
     if let refusal = resizeRefusal(of: disk) { return refusal }
@@ -132,7 +130,6 @@ struct UndoReview {
       disposition: .final)
   }
 
-  /// Returns the persistent volumes that are lost with the new VM.
   func erasedVolumes(of vm: VM, returningTo disk: KeptDisk) -> [Loss] {
     // An undo that was killed may have erased the new VM's disks already.
     let storage = inventory.storage(of: vm)
@@ -144,7 +141,6 @@ struct UndoReview {
 }
 
 extension ObservedCluster {
-  /// Returns whether the VM is known never to have been part of the cluster.
   func hasNeverJoined(_ vm: VMMetadata) -> Bool {
     guard !vm.hasNeverJoined else { return true }
     guard vm.pending.contains(.installation), vm.agentID == nil, !vm.isReimaging,

@@ -60,7 +60,7 @@ struct PowerPlanner {
     return powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
   }
 
-  /// Returns a plan that starts every stopped VM that can start, and waits only for its SSH login.
+  /// Returns a plan that starts every stopped VM that it can, and waits only for SSH logins.
   func startPlan() -> Plan {
     let stopped = vms.filter { $0.transition != .keep && startRefusal($0) == nil }
     // Agents are not reactivated here, because that needs a Mesos leader.
@@ -81,8 +81,7 @@ struct PowerPlanner {
       .flatMap(HypervisorPlanner(inventory: inventory, step: step).infrastructureSteps)
   }
 
-  /// The VMs' states, with each either kept or started, whatever else differs from the cluster
-  /// file.
+  /// The VMs' states, in which each VM is only kept or started, whatever the cluster file says.
   private var vms: [NodeState] {
     nodeStates.filter { $0.node.existing == nil }.map { nodeState in
       var nodeState = nodeState
@@ -179,7 +178,6 @@ struct PowerPlanner {
 }
 
 extension ObservedCluster {
-  /// Returns an error that names the selected nodes whose VM is on no reachable hypervisor.
   func unlocatedError(of blueprint: Blueprint) -> ForgeError? {
     guard case .power(let action, let nodes) = blueprint.request.action else { return nil }
     let names = nodes.filter(Set(unlocatedNodes(of: blueprint.spec).map(\.name)).contains)

@@ -7,7 +7,6 @@ struct StartPlanner {
   let blueprint: Blueprint
   let step: StepFactory
 
-  /// Returns the steps that start a node's VM, wait for it, and finish any pending work on it.
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
     let isUnreachable = nodeState.observation != .notRunning
@@ -90,8 +89,7 @@ struct StartPlanner {
 }
 
 extension Blueprint {
-  /// Describes how a node that was assumed to be installed differs from the cluster file, if at
-  /// all.
+  /// Describes how a node that was assumed to be installed differs from the cluster file.
   package func difference(on node: NodeSpec, _ reported: FactsReport) -> String? {
     let observed = ObservedCluster(hypervisors: [:], nodes: [node.name: .facts(reported)])
     guard case .facts(let facts)? = observed.translated(for: self).nodes[node.name] else {

@@ -9,8 +9,7 @@ struct LostMajority: Sendable {
   var isCommitted: Bool
   /// The lost masters that may still have their disks in a pool that cannot be listed yet.
   var unlisted: Set<NodeName>
-  /// Whether the rebuild is called off, because the disks reappeared when it had only stopped
-  /// services.
+  /// Whether the rebuild is called off: it had only stopped services when the disks reappeared.
   var isAbandoned = false
   /// The remedy to try before the lost masters are replaced, because their data may still exist.
   var remedyBeforeRebuild: Remedy?

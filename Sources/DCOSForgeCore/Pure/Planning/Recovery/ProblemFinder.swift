@@ -11,8 +11,8 @@ struct ProblemFinder {
   let settings: SettingsPlanner
   private var absence: AbsenceRefusals { AbsenceRefusals(inventory: inventory) }
 
-  /// Returns the cluster's problems, or none if no part of the cluster exists. `addresses` contains
-  /// the addresses that the hypervisor reports for running VMs that did not respond.
+  /// Returns the cluster's problems, or none if no part of the cluster exists. `addresses` are
+  /// those that the hypervisor reports for running VMs that did not respond.
   func problems(addresses: [NodeName: [IPv4Address]]) -> [Problem] {
     guard inventory.hasObjects else { return [] }
     return inventory.spec.hypervisors.map(\.name).flatMap(sharedProblems) + recovery.problems

@@ -55,8 +55,7 @@ struct AbsenceRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// Returns a refusal if the state directory has a later generation than a VM that records no
-  /// wipe.
+  /// Returns a refusal if a VM records no wipe, but the state directory has a later generation.
   func unrecordedWipeRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     let generation = blueprint.generation(nodeState.node)
@@ -92,7 +91,6 @@ struct AbsenceRefusals {
       next: [.run("adopt", to: "keep them"), .wipe(name.description)])
   }
 
-  /// Returns a refusal if the node responds although no hypervisor in the cluster file runs its VM.
   func runningElsewhereRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     guard nodeState.respondsWithoutVM else { return nil }
@@ -114,7 +112,6 @@ struct AbsenceRefusals {
       ])
   }
 
-  /// Returns a refusal if a restart would drop a device that only the running VM has.
   func transientDeviceRefusal(_ nodeState: NodeState) -> ForgeError? {
     guard inventory.blueprint.appliesResizes, case .restart = nodeState.transition,
       let record = nodeState.vm?.record,

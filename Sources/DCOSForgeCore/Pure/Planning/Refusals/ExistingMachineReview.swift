@@ -8,7 +8,6 @@ struct ExistingMachineReview {
   let spec: ClusterSpec
   let nodeStates: [NodeState]
 
-  /// The refusals for machines that are not adopted, are clones, or run other workloads.
   var inspectionRefusals: [ForgeError] {
     let owners = machinesByID
     return nodeStates.flatMap { nodeState -> [ForgeError] in

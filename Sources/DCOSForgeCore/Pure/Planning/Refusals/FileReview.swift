@@ -4,7 +4,6 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 extension LocalArtifact {
-  /// Returns an error if the file is damaged or contradicts the cluster file.
   package func fault(for spec: ClusterSpec) -> ForgeError? {
     if let damage { return damage }
     if bootsOnlyFromUEFI, spec.image.kernel == nil {

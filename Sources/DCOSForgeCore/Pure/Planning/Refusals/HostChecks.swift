@@ -2,7 +2,6 @@ import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// The result of checking one thing that the cluster's VMs need from a hypervisor.
 package struct HostCheck: Hashable, Sendable {
   /// The subject of a check. `doctor` prints the raw value as its name.
   package enum Kind: String, CaseIterable, Sendable {
@@ -191,7 +190,7 @@ struct HostChecks {
       check.refusals.append(
         ForgeError(
           .hypervisor, "cannot be created", on: "pool \(identity.poolName)", observed: obstacle,
-          next: [.edit("correct that, or choose another hypervisor.pool_path")]))
+          next: [.edit("correct that, or choose another \(hypervisor.poolPathKey)")]))
     }
     if !found.isPoolUndefined { comparePoolPath(on: hypervisor, found.host, &check) }
     if let pool = inventory.pool(on: hypervisor.name), found.knownContents(of: pool) == nil {
@@ -238,7 +237,7 @@ struct HostChecks {
     let seen = "it is in \(path) on \(facts.name), not in \(wanted)"
     guard !pool.isActive, spec.nodes.contains(where: { inventory.placement[$0.name] == host.name })
     else {
-      check.warnings.append("hypervisor.pool_path is ignored for the existing pool: \(seen)")
+      check.warnings.append("\(host.poolPathKey) is ignored for the existing pool: \(seen)")
       return
     }
     // libvirt keeps the definition of a pool even if it could not create the pool's directory.
@@ -248,7 +247,7 @@ struct HostChecks {
     check.refusals.append(
       ForgeError(
         .hypervisor, "uses a different directory", on: "pool \(pool.name)", observed: seen,
-        next: [.revert("set hypervisor.pool_path to \(path)")]
+        next: [.revert("set \(host.poolPathKey) to \(path)")]
           + (inventory.owned.isEmpty ? [undefine] : [])))
   }
 
@@ -282,7 +281,7 @@ struct HostChecks {
     let undefine = Remedy.external(
       .moveForeignObject,
       "if that pool was defined for this cluster, "
-        + (paths.contains(where: path.isSamePath) ? "" : "set hypervisor.pool_path to \(path) and ")
+        + (paths.contains(where: path.isSamePath) ? "" : "set \(host.poolPathKey) to \(path) and ")
         + "undefine it, which keeps its files", command: command)
     guard other.name != identity.poolName else {
       return ForgeError(
@@ -291,7 +290,7 @@ struct HostChecks {
         next: [undefine, .edit("choose another cluster name")], code: .machineForeign)
     }
     let relocate = Remedy.edit(
-      "for a new cluster, set hypervisor.pool_path to a dedicated directory, such as "
+      "for a new cluster, set \(host.poolPathKey) to a dedicated directory, such as "
         + "\(path)/\(identity.poolName)")
     // Undefining the pool that already uses the directory is not the first advice if it is
     // libvirt's default pool or belongs to another cluster.
@@ -327,7 +326,7 @@ struct HostChecks {
           observed: "needs \(base.capacity.rounded), \(left.rounded) free",
           next: [
             .external(.freeSpace, "free up space"),
-            .edit("set hypervisor.pool_path to a larger file system"),
+            .edit("set the hypervisor's pool_path to a larger file system"),
           ])
       ]
     }
@@ -440,6 +439,10 @@ struct HostChecks {
 }
 
 extension HypervisorSpec {
+  fileprivate var poolPathKey: String {
+    name.isEmpty ? "hypervisor.pool_path" : "pool_path of \(name)"
+  }
+
   func remedies(startingPool name: String) -> [Remedy] {
     [
       .external(.startPool, "start it", command: virsh(["pool-start", name])),

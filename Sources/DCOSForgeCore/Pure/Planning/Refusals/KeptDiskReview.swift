@@ -8,7 +8,6 @@ struct KeptDiskReview {
   private var spec: ClusterSpec { inventory.spec }
   private var request: Request { inventory.request }
 
-  /// Returns the kept disks of the node's current generation, on all hypervisors.
   private func disks(of node: NodeSpec) -> [KeptDisk] {
     inventory.keptDisksByNode[node.name, default: []].filter {
       $0.generation == blueprint.generation(node)
@@ -203,7 +202,7 @@ struct KeptDiskReview {
       note: "\(dcosforge: "disks") lists them with their dates")
   }
 
-  /// Returns the loss if a once installed node would start with an empty disk without a wipe.
+  /// Returns the loss if a node that was once installed would get an empty disk without a wipe.
   func missingSystemDiskLoss(of node: NodeSpec, _ agentList: AgentsReport?) -> Loss? {
     guard !inventory.replacement.nodes.contains(node.name),
       spec.hypervisors.allSatisfy({ HostChecks(inventory: inventory).poolConflict(on: $0) == nil }),

@@ -34,7 +34,7 @@ struct MachineRefusals {
     ]
   }
 
-  /// Returns a refusal for each hypervisor that a new master would give a majority of masters.
+  /// Returns a refusal for each hypervisor that a new master would leave with most of the masters.
   func majorityRefusals(_ nodeStates: [NodeState]) -> [ForgeError] {
     let masters = spec.nodes(.master).count
     guard spec.hypervisors.count(where: { !$0.isClosed }) > 2, masters > 1 else { return [] }
@@ -239,7 +239,6 @@ struct MachineRefusals {
       }
   }
 
-  /// Returns whether a run that wipes or reimages nodes can leave these changes for later.
   private func canDefer(_ changes: [MachineChange]) -> Bool {
     !(inventory.replacement.nodes.isEmpty && request.reimaging.isEmpty)
       && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }

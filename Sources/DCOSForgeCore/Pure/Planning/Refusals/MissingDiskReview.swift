@@ -19,7 +19,6 @@ struct MissingDiskReview {
     storage = inventory.storage(of: vm)
   }
 
-  /// The refusal to replace the disks without consent, or nil if it is given or not needed.
   var refusal: ForgeError? {
     needsExplicitReplacement && !inventory.request.replacesMissingDisks ? error : nil
   }
@@ -159,7 +158,6 @@ struct MissingDiskReview {
       next: [restore] + poolRemedies + [force], disposition: .final)
   }
 
-  /// The loss that a plan reports if it replaces the missing disks.
   var loss: Loss {
     let lost = storage.missing.map(\.purpose)
     let kept = storage.kept.map(\.mount)

@@ -81,7 +81,6 @@ struct ReimageRefusals {
     }
   }
 
-  /// Returns `remedies`, plus a reimage that keeps the data disks if that applies the changes.
   func offeringReimage(in remedies: [Remedy], _ nodeState: NodeState) -> [Remedy] {
     let wanted = blueprint.metadata(nodeState.node)
     // Saving the agent's checkpoint needs an SSH login.

@@ -71,7 +71,6 @@ struct UsageRefusals {
         + (writeRefusal([path], by: vm)?.next ?? [.external(.restoreVolume, "move the disk back")]))
   }
 
-  /// Returns a refusal for each disk to be erased that is still in use or in an inactive pool.
   func erasureRefusals(_ steps: [PlannedStep], besides own: Set<String>? = nil) -> [ForgeError] {
     let erasedNames = Set(steps.flatMap(\.erasedDisks).map(\.name))
     let copies = Set(inventory.keptDisks.filter { $0.supersededOn != nil }.map(\.id))

@@ -15,7 +15,7 @@ package struct AttributeUpdate: Sendable {
   /// Whether an interrupted run has already written changed attributes to the node.
   package let isPartlyApplied: Bool
 
-  /// Computes the update for one agent. `vm` is nil if the node is an existing machine.
+  /// Computes an agent's update. `vm` is nil for an existing machine.
   package init(
     _ record: AttributeRecord, of node: NodeSpec, vm: DomainRecord?, in spec: ClusterSpec
   ) {
@@ -65,9 +65,8 @@ package struct AttributeUpdate: Sendable {
     return target
   }
 
-  /// Returns the restart that gives the agent its target attributes, or nil if it has them.
-  ///
-  /// An agent that responds has finished recovery, so it reports the attributes of its checkpoint.
+  /// Returns the restart that gives the agent its target attributes, or nil if it has them. An
+  /// agent that responds has finished recovery, so it reports the attributes of its checkpoint.
   /// Under DC/OS's `additive` policy, it keeps its ID if no attribute is changed or removed. Mesos
   /// compares only the first value of each name (`src/slave/compatibility.cpp`).
   package func restart(_ agent: AgentStateReport?) -> AttributeRequest.Part? {

@@ -5,7 +5,6 @@ package import ForgeModel
 package struct Revocations: Hashable, Sendable {
   /// The keys that stay revoked, or that this run revokes.
   package fileprivate(set) var revoked: Set<String> = []
-  /// The revoked keys that this run authorizes again.
   package fileprivate(set) var reauthorized: Set<String> = []
   fileprivate(set) var warnings: [String] = []
   /// Whether the cluster file lists a revoked key. It may then also lack that key's successor.
@@ -19,7 +18,7 @@ package struct Revocations: Hashable, Sendable {
     String(label.prefix { $0 != " " })
   }
 
-  /// Updates the revoked keys in a VM's metadata, after the key list has been applied to the VM.
+  /// Updates the revoked keys in a VM's metadata, once the key list has been applied to the VM.
   package func record(in metadata: inout VMMetadata) {
     metadata.revokedKeys = metadata.revokedKeys.union(revoked).subtracting(reauthorized)
   }

@@ -27,7 +27,6 @@ struct SettingsPlanner {
     }
   }
 
-  /// Returns the steps that update each running VM whose metadata records outdated keys.
   func keySteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     nodeStates.flatMap { nodeState -> [PlannedStep] in
       let steps = steps(nodeState)
@@ -131,7 +130,6 @@ extension Blueprint {
       && MachineChange(part, made: made, wanted: wanted, role: metadata.role).need == .live
   }
 
-  /// Records in the VM's metadata that the setting has the value from the cluster file.
   package func record(_ part: MachinePart, in metadata: inout VMMetadata) {
     guard isDue(part, in: metadata) else { return }
     metadata.parts[part] = commonParts[part]

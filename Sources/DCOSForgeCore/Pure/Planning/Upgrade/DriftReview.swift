@@ -22,7 +22,6 @@ struct DriftReview {
       })
   }
 
-  /// Returns a loss for each drift that an upgrade of these nodes would undo.
   func losses(on nodes: [NodeSpec]) -> [Loss] {
     nodes.flatMap { node in
       drift(of: [node]).map { drift in
@@ -73,7 +72,6 @@ struct DriftReview {
 }
 
 extension ClusterSpec {
-  /// The advice on how to bring changes made on the nodes into the cluster file and `genconf/`.
   package var driftAdvice: String {
     guard imported != nil, let login = nodes(.master).first?.existing?.login else {
       return "put it into the cluster file and genconf/"

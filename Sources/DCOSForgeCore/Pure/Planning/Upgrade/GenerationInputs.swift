@@ -8,8 +8,7 @@ package struct GenerationInputs: Hashable, Sendable {
   struct Input: Hashable, Sendable {
     /// `version`, `installer`, a DC/OS parameter, or the path of a file in `genconf/`.
     var name: String
-    /// The value, or the first 16 hex digits of a SHA-256 digest for a secret, mapping, file or
-    /// long value.
+    /// The value, or 16 hex digits of its SHA-256 for a secret, mapping, file or long value.
     var value: String
 
     var line: String { "\(name) \(value)" }
@@ -46,7 +45,6 @@ package struct GenerationInputs: Hashable, Sendable {
     self.init(wanted.spec.dcos.version, installer: name, wanted.genconf)
   }
 
-  /// Derives the inputs from a node's active configuration, or throws a `step` error.
   package init(_ active: ActiveConfiguration, of node: String) throws(ForgeError) {
     let genconf = GenconfFiles(try RecoveredGenconf(active.files, of: node))
     let own = Self(active.version ?? DCOSVersion(0, 0, 0), installer: nil, genconf)
@@ -98,8 +96,7 @@ package struct GenerationInputs: Hashable, Sendable {
       name: name, value: isShown ? value : Blueprint.short(Blueprint.digest(["value", value])))
   }
 
-  /// Returns `recorded`, adjusted so that an installer that cannot be compared is no change.
-  ///
+  /// Returns `recorded`, adjusted so that an installer that cannot be compared counts as unchanged.
   /// With `installed`, that includes a recovered installer. Pass false for the bootstrap node's
   /// generated files, because generating them again is what verifies a recovered installer.
   func matchingInstaller(in recorded: String, installed: Bool) -> String {
@@ -113,14 +110,12 @@ package struct GenerationInputs: Hashable, Sendable {
       "\(Self.installer) \(theirs)", with: "\(Self.installer) \(ours)", maxReplacements: 1)
   }
 
-  /// Returns whether a node's record shows that dcosforge generated its configuration.
   package static func isGenerated(_ record: String) -> Bool {
     !record.utf8.split(separator: 0x0A, maxSplits: 2).contains {
       $0.elementsEqual("\(installer) \(unknownInstaller)".utf8)
     }
   }
 
-  /// Returns whether a node's record notes an unfinished upgrade.
   package static func isUnfinished(_ record: String) -> Bool {
     GenerationInputs(text: record).unfinishedChange != nil
   }

@@ -12,7 +12,6 @@ package struct InstallerVerification: Equatable, Sendable {
   /// The path of each check program on the node, by its `genconf/` path.
   package private(set) var checkPrograms: [String: String] = [:]
 
-  /// Collects the files, or throws a `step` error if the node's configuration cannot be read.
   package init(_ node: NodeDescription, of name: NodeName) throws(ForgeError) {
     let genconf = try RecoveredGenconf(node.active.files, of: name.description)
     guard let id = PackageID(node.active.record.id) else {

@@ -14,7 +14,6 @@ package struct NodeDrift: Hashable, Sendable {
   /// The prefix under which an edited script without a counterpart in `genconf/` is reported.
   private static let bin = "/opt/mesosphere/bin/"
 
-  /// Whether the node's record must be rewritten to match the active configuration.
   package var outdatesRecord: Bool { changes.contains { !$0.name.hasPrefix(Self.bin) } }
 
   /// Compares a node's active configuration with its record. Older records store some values only
@@ -129,7 +128,6 @@ package struct NodeDrift: Hashable, Sendable {
 }
 
 extension GenerationInputs {
-  /// Returns a copy with the named inputs taken from `others`, or removed if it lacks them.
   package func taking(_ names: [String], from others: GenerationInputs?) -> GenerationInputs {
     let taken = names.compactMap { name in others?[name].map { "\(name) \($0)" } }
     let own = inputs.filter { !names.contains($0.name) }.map(\.line)

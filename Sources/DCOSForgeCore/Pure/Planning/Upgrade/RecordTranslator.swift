@@ -67,8 +67,7 @@ struct RecordTranslator {
     return GenerationInputs(text: text).changes(to: wanted).isEmpty ? wanted.text : text
   }
 
-  /// Converts a line, or returns nil for a YAML document marker or directive, which earlier formats
-  /// also recorded.
+  /// Converts a line, or drops a YAML document marker or directive, which earlier formats recorded.
   private func translate(line: String) -> String? {
     if let known = lines[line] { return known }
     guard !["---", "...", "%"].contains(where: line.hasPrefix) else { return nil }
@@ -159,7 +158,6 @@ extension ObservedCluster {
 }
 
 extension Blueprint {
-  /// Returns whether any node has recorded inputs that differ from the wanted ones.
   package func hasOtherInputs(_ observed: ObservedCluster) -> Bool {
     observed.translated(for: self).nodes.values.contains { node in
       guard case .facts(let facts) = node else { return false }

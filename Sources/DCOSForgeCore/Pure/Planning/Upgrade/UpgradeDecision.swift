@@ -4,7 +4,6 @@ import ForgeNodeProtocol
 
 /// A decision on which nodes need an upgrade, and whether each change is allowed.
 package struct UpgradeDecision: Sendable {
-  /// Whether a change may be applied to running nodes, with the reason.
   enum Verdict: Hashable, Sendable {
     /// A change that DC/OS documents for running nodes.
     case inPlace
@@ -17,7 +16,6 @@ package struct UpgradeDecision: Sendable {
 
   /// The nodes that need the upgrade, in the order of the cluster file.
   private(set) var nodes: [NodeSpec] = []
-  /// The DC/OS versions that those nodes run.
   private(set) var releases: Set<DCOSVersion> = []
   /// Whether an earlier run has passed the health check and taken the backup before the upgrade.
   private(set) var isBegun = false

@@ -15,7 +15,6 @@ struct UpgradePlanner {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// The remedies for a change that cannot be applied to running nodes.
   private var recoveryRemedies: [Remedy] {
     if let later = upgrade.releases.max(), later > spec.dcos.version {
       return [
@@ -210,7 +209,6 @@ struct UpgradePlanner {
 }
 
 extension ObservedCluster {
-  /// Returns each installed node with its recorded inputs and the version that it runs.
   fileprivate func installations(on specs: [NodeSpec]) -> [(NodeSpec, String, DCOSVersion?)] {
     let reports = specs.compactMap { node -> (NodeSpec, FactsReport)? in
       if case .facts(let facts)? = nodes[node.name] { (node, facts) } else { nil }
@@ -224,8 +222,7 @@ extension ObservedCluster {
 }
 
 extension Blueprint {
-  /// Returns a node whose record shows that an earlier run began the upgrade, and so did the
-  /// initial health check and backup.
+  /// Returns a node whose record shows that an earlier run did the initial health check and backup.
   package func nodeShowingUpgradeBegan(among facts: [NodeName: FactsReport]) -> NodeName? {
     let observed = ObservedCluster(hypervisors: [:], nodes: facts.mapValues { .facts($0) })
       .translated(for: self)

@@ -21,7 +21,6 @@ package struct SimulatedEnsemble: Sendable {
   package internal(set) var serving: [IPv4Address] = []
   /// The moment since which every member has been serving under a single leader, if they are.
   package internal(set) var completeSince: Moment?
-  /// The first moment at which the ensemble was complete.
   package internal(set) var firstComplete: Moment?
   package internal(set) var mesosLeader: IPv4Address?
   /// The agents that are registered with the Mesos leader, sorted.
@@ -32,7 +31,6 @@ package struct SimulatedEnsemble: Sendable {
   /// in the registry until it has missed its pings, so a new leader awaits it.
   var silentSince: [IPv4Address: Moment] = [:]
 
-  /// The agents that a drain has deactivated.
   package internal(set) var drained: Set<IPv4Address> = []
   /// The drained agents that are still in Mesos's `DRAINING` state.
   var draining: Set<IPv4Address> = []
@@ -52,7 +50,6 @@ package struct SimulatedEnsemble: Sendable {
   var mesosElected = Moment(sinceStart: .zero)
 
   package var quorum: Int { members.count / 2 + 1 }
-  /// Whether every member is serving under exactly one leader.
   package var isComplete: Bool { completeSince != nil }
 }
 
@@ -138,7 +135,6 @@ extension SimulatedWorld {
     ensembleChanged()
   }
 
-  /// Makes the ensemble lose its leader, and schedules a new election.
   mutating func flap(round: Int) {
     guard round == ensemble.round, ensemble.leader != nil else { return }
     ensemble.leader = nil
@@ -226,7 +222,6 @@ extension SimulatedWorld {
     }
   }
 
-  /// Registers the agent on `disk` with the Mesos leader, if it can.
   mutating func register(_ disk: String) {
     if let node = machines[disk], node.isGone, node.isUp, ensemble.mesosLeader != nil {
       journal.append(
@@ -298,7 +293,6 @@ extension SimulatedWorld {
     }
   }
 
-  /// The member that Exhibitor wrongly reports as not serving during `exhibitorDisagrees`.
   private var misreportedMember: IPv4Address? {
     for case .exhibitorDisagrees(let lasting) in faults {
       if let first = ensemble.firstComplete, now.since(first) >= lasting { continue }

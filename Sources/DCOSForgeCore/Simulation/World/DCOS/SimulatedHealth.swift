@@ -97,7 +97,6 @@ struct SimulatedHealth: Hashable {
     mesosMaster = world.mesosMaster(node)
   }
 
-  /// Returns whether a fault replaces or removes the health records of this kind.
   func hides(_ kind: String) -> Bool { overrides.contains { $0.kind == kind } }
 
   /// The output of the health script, without the final timestamp line and end marker.
@@ -115,7 +114,6 @@ struct SimulatedHealth: Hashable {
 
   // MARK: records
 
-  /// The records about the node's operating system.
   private var host: [HealthReport.Record] {
     [
       .installation(installation), .clock(clock),
@@ -131,7 +129,6 @@ struct SimulatedHealth: Hashable {
     ]
   }
 
-  /// The records about DC/OS's services on a master or an agent.
   private var member: [HealthReport.Record] {
     var records: [HealthReport.Record] = []
     if let zooKeeper { records.append(.zooKeeper(zooKeeper)) }

@@ -78,7 +78,6 @@ struct SimulatedProbes: Hashable {
       + #""frameworks":[\#(frameworks.joined(separator: ","))]}"#
   }
 
-  /// Mesos's task list as JSON, with two failed tasks for each failing agent.
   var tasks: String {
     let tasks = failing.flatMap { agent in
       ["web", "db"].map { name -> String in

@@ -28,7 +28,6 @@ extension SimulatedWorld {
     return printed(view, \.text)
   }
 
-  /// Returns the response of a ZooKeeper server to the `srvr` command that `node` sends.
   func zooKeeper(
     _ server: IPv4Address, from node: SimulatedNode
   ) -> ZooKeeperResponse.Record {
@@ -92,7 +91,6 @@ extension SimulatedWorld {
         account.hides(HealthReport.TimeRecord.kind) ? nil : .init(began: time, ended: time)))
   }
 
-  /// Returns the partial health output of a node with the `answersSlowly` fault.
   func outputBeforeTimeout(of task: NodeTask, on disk: String) -> String? {
     guard case .readHealth(let request) = task, let node = machines[disk] else { return nil }
     for case .answersSlowly(node.name, let count) in faults {

@@ -34,8 +34,6 @@ extension SimulatedWorld {
     return active
   }
 
-  /// Returns the active configuration if the node's record is outdated and no upgrade is
-  /// unfinished.
   func drift(on node: SimulatedNode) -> ActiveConfiguration? {
     node.staleRecord == nil || node.unfinishedChange != nil ? nil : active(on: node)
   }

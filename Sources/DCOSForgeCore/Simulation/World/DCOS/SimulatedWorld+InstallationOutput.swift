@@ -112,7 +112,6 @@ extension SimulatedWorld {
     } ?? FetchedInstaller(url: url, sum: "", status: 7, http: 0, error: "Connection refused")
   }
 
-  /// Returns whether the served `dcos_install.sh` has the checksum that lets a node run it.
   func installs(_ wanted: Installation) -> Bool {
     served(at: wanted.bootstrapURL)?.installer == wanted.installer
   }
@@ -149,7 +148,6 @@ extension SimulatedWorld {
 }
 
 extension SimulatedNode {
-  /// The installation state as the node scripts print it.
   var scriptState: String {
     switch dcos {
     case .absent: "absent"

@@ -47,12 +47,10 @@ extension SimulatedWorld {
   /// Marathon's `max_running_deployments` setting.
   private static let deploymentLimit = 100
 
-  /// The apps, without the expired trial apps that the watchdog would have deleted.
   var marathonApps: [String: SimulatedMarathon.App] {
     marathon.apps.filter { entry in entry.value.expires.map { now < $0 } ?? true }
   }
 
-  /// Applies a trial request, and returns what the script on the master would print.
   mutating func runTrial(_ request: TrialRequest, on master: SimulatedNode) -> String {
     marathon.apps = marathonApps
     let expires = now.advanced(by: TrialRequest.inactivityTimeout)

@@ -3,8 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// The masters' HTTP API, after `src/master/http.cpp` and `registrar.cpp` in Mesos 1.9.0 and
-/// 1.11.0.
+/// The masters' API, after `src/master/http.cpp` and `registrar.cpp` in Mesos 1.9.0 and 1.11.0.
 extension SimulatedWorld {
   typealias OperatorAnswer = (http: Int, text: String)
 
@@ -218,7 +217,6 @@ extension SimulatedWorld {
     markGone(agentID(agent))
   }
 
-  /// Marks the agent as gone, so that it can never register again.
   private mutating func markGone(_ id: String) {
     // A leader keeps awaiting an agent that it has recovered from the registry (MESOS-9739).
     ensemble.silentSince = ensemble.silentSince.filter { address, since in

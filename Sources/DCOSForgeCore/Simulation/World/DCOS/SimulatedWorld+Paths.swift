@@ -44,7 +44,6 @@ extension SimulatedWorld {
     isOpen(one, other, 3888) && isOpen(other, one, 3888)
   }
 
-  /// Returns the members that could vote for the candidate and follow it, including itself.
   func voters(for candidate: IPv4Address, among members: [IPv4Address]) -> [IPv4Address] {
     members.filter { canExchangeVotes($0, candidate) && isOpen($0, candidate, 2888) }
   }

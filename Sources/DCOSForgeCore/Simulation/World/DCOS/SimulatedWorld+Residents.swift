@@ -6,7 +6,6 @@ import ForgeNodeProtocol
 struct ResidentApp: Hashable, Sendable {
   /// The app's path without the leading slash.
   let name: String
-  /// The Mesos ID of the agent that has the volume.
   var agentID: String
   var agent: NodeName
   var host: IPv4Address
@@ -107,8 +106,7 @@ extension SimulatedWorld {
     }
   }
 
-  /// Wipes the instances as `POST /v2/tasks/delete?wipe=true` does, and returns the script's
-  /// output.
+  /// Simulates `POST /v2/tasks/delete?wipe=true`, and returns the script's output.
   mutating func release(_ instances: [ResidentInstance], through master: SimulatedNode) -> String {
     if let error = marathonError(on: master) {
       return ResidentsReport.text(tasks: error, pods: error)

@@ -7,13 +7,13 @@ import ForgeSupport
 /// The reason why a simulated unit is down.
 struct UnitOutage: Hashable, Sendable {
   enum Kind: Hashable, Sendable {
-    /// Stopped by hand, until the next start or boot.
+    /// A unit that was stopped by hand, until the next start or boot.
     case stopped
-    /// Failing at every start, with an error of its own.
+    /// A unit that fails at every start, with an error of its own.
     case broken
-    /// Failed at its last start, although the next would work.
+    /// A unit whose last start failed, although the next would work.
     case failed
-    /// Lacking what it needs in order to start.
+    /// A unit that lacks what it needs in order to start.
     case waiting
   }
 
@@ -29,7 +29,6 @@ extension SimulatedWorld {
     DCOSUnit.list(for: node.installedRole ?? .bootstrap, DCOSVersion(release(of: node)) ?? .default)
   }
 
-  /// Returns every unit of the node that is down because of an injected outage.
   func outages(on node: SimulatedNode) -> [String: UnitOutage] {
     guard hasUnitOutages else { return [:] }
     let masters = nodes.filter { $0.installedRole == .master && $0.isUp }
@@ -98,7 +97,7 @@ extension SimulatedWorld {
       && units(of: node).contains { $0.name == name && $0.duty != .onSchedule }
   }
 
-  /// Returns the last starts of the units that are down, as their journals tell them.
+  /// Returns the journal lines from the last starts of the units that are down.
   func outageLines(on node: SimulatedNode) -> [JournalLine] {
     outages(on: node).sorted { $0.key < $1.key }.flatMap { name, outage in
       var texts = ["Stopping \(name)...", "Stopped \(name)."]

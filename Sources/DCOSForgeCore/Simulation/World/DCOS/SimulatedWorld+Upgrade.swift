@@ -146,7 +146,6 @@ extension SimulatedWorld {
     return record
   }
 
-  /// Returns the node's record of the inputs that it was installed from.
   func installedFrom(_ node: SimulatedNode) -> String? {
     guard node.hasRecord else { return nil }
     let record = node.staleRecord ?? node.installedFrom

@@ -7,21 +7,17 @@ package enum Fault: Hashable, Sendable {
   /// A lost connection in the n-th hypervisor call, counted from 1 and including listings. With
   /// `afterEffect`, the call takes effect although the caller sees an error.
   case hypervisorCall(Int, afterEffect: Bool)
-  /// A hypervisor that never responds.
   case hypervisorSilent(String)
   /// A hypervisor that delays all calls, beginning `at` a time after the simulation's start.
   case hypervisorStalls(String, at: Duration, lasting: Duration)
-  /// A hypervisor without the disk space to store a lease.
   case noSpaceForLease(String)
   /// An interruption partway through the n-th upload of a volume.
   case uploadCut(Int)
-  /// An sshd that refuses the given number of connections.
   case connectionRefused(NodeName, times: Int)
   /// A dropped SSH connection in the node's n-th command or file transfer, counted from 1.
   case connectionDropped(NodeName, atCommand: Int)
   /// A reboot during the node's first task of the given kind.
   case reboot(NodeName, during: TaskKind)
-  /// A delay of the node's first boot.
   case slowBoot(NodeName, by: Duration)
   /// A power cut at the given time after the simulation's start.
   case powersOff(NodeName, at: Duration)
@@ -30,7 +26,6 @@ package enum Fault: Hashable, Sendable {
   case neverBoots(NodeName)
   /// A VM that prints only this text on its console before the login prompt, at each boot.
   case prints(NodeName, String)
-  /// A VM that ignores requests to shut down.
   case neverPowersOff(NodeName)
   /// A disk that has lost its internal snapshots, as after `qemu-img convert`.
   case revertFails(NodeName)
@@ -55,13 +50,11 @@ package enum Fault: Hashable, Sendable {
   case replicaLost(NodeName)
   /// Tasks that keep running while the Mesos agent is down.
   case executorsRemain(NodeName)
-  /// A persistent volume with this ID on the agent.
   case hasVolume(NodeName, String)
   /// A failure to install the prerequisites, which is permanent if `times` is nil.
   case prerequisiteFails(NodeName, times: Int?)
   /// An `ip-detect` that prints this text instead of the node's address.
   case wrongDetectedIP(NodeName, String)
-  /// A parameter that `dcos_generate_config.sh` rejects.
   case generationRejected(parameter: String, message: String)
   case preflightFails(NodeName, check: String)
   /// A single failure halfway through `dcos_install.sh`, which the next run can resume.
@@ -97,9 +90,7 @@ package enum Fault: Hashable, Sendable {
   case leaderFlaps(times: Int, after: Duration)
 }
 
-/// A way in which the upgrade of DC/OS can fail on a node.
 package enum UpgradeFault: CaseIterable, Sendable {
-  /// A failure to download the new packages.
   case fetch
   /// A failure to replace the old packages with the new ones.
   case exchange

@@ -46,7 +46,6 @@ package struct FaultSyntax: Sendable {
   /// The syntax of each fault, such as `powers-off=NODE@TIME`.
   package static var patterns: [String] { forms.map { $0.kind + $0.form.pattern } }
 
-  /// Parses a fault, or throws a `configuration` error if it is malformed or its node is unknown.
   package static func fault(_ text: String, of spec: ClusterSpec) throws(ForgeError) -> Fault {
     let words = text.split(separator: "@", maxSplits: 1).map(String.init)
     let head = (words.first ?? "").split(separator: "=", maxSplits: 1).map(String.init)

@@ -8,7 +8,6 @@ package struct Scenario: Hashable, Sendable {
   package enum Interruption: Hashable, Sendable {
     /// A kill after this many changes to the hypervisors and nodes.
     case killAtChange(Int)
-    /// A kill after this many journal records.
     case killAtRecord(Int)
     /// A first Ctrl-C, which asks for a graceful stop, after this many journal records.
     case stopAtRecord(Int)
@@ -54,7 +53,6 @@ package struct Scenario: Hashable, Sendable {
   /// Whether `destroy --keep-image` runs before the final `destroy`.
   package var keepsImage = false
 
-  /// Creates a scenario with exactly the given faults, and no random ones.
   package init(
     seed: UInt64, _ act: Act = .up, of beginning: Beginning = .nothing, faults: FaultPlan = .none,
     interruption: Interruption? = nil
@@ -136,8 +134,8 @@ package struct Scenario: Hashable, Sendable {
 }
 
 extension Scenario.Act {
-  /// Returns a random power action, resize or attribute change for some seeds. It uses a separate
-  /// random stream, so that it does not affect the scenario's other draws.
+  /// Returns a power action, resize or attribute change for some seeds. It has its own random
+  /// stream, so that it does not affect the scenario's other draws.
   fileprivate static func operation(on nodes: [NodeSpec], seed: UInt64) -> Self? {
     var draw = SeededGenerator(seed: seed, stream: "operation")
     guard draw.chance(percent: 25) else { return draw.chance(percent: 7) ? .attributes : nil }
@@ -232,7 +230,6 @@ extension FaultPlan {
 }
 
 extension TaskKind {
-  /// The tasks during which a random reboot may happen.
   fileprivate static let rebooting: [TaskKind] = [
     .awaitCloudInit, .facts, .configureTime, .prepare, .detectIP, .checksum, .generate, .serve,
     .preflight, .stagePackages, .install, .readQuorum, .readHealth, .upgrade,

@@ -100,8 +100,7 @@ extension SimulatedWorld {
     moveMachine(from: old, to: new)
   }
 
-  /// Leaves outdated copies of the VM's disks, and optionally its definition, on another
-  /// hypervisor.
+  /// Leaves outdated copies of the VM's disks, and perhaps its definition, on another hypervisor.
   private mutating func leaveCopy(of vm: DomainRecord, isDefined: Bool) {
     guard let name = vm.diskName, let own = pools.values.first(where: { $0.volumes[name] != nil }),
       let source = pools.filter({

@@ -8,7 +8,6 @@ package struct SimulatedHypervisor: Hypervisor {
   /// The name in the cluster file.
   var name = ""
 
-  /// Waits for a random latency, and performs `work` atomically unless a fault fails the call.
   func call<Value: Sendable>(
     _ verb: String, _ object: String = "", evenWhenCancelled: Bool = false,
     _ work: @Sendable (inout SimulatedWorld) throws(ForgeError) -> Value
@@ -310,8 +309,7 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  /// Returns the XML that libvirt would have received, or only the name and UUID of a foreign
-  /// domain.
+  /// Returns the XML that libvirt would have received, or only a foreign domain's name and UUID.
   package func domainXML(uuid: String) async throws(ForgeError) -> String {
     try await call("domain-xml", uuid) { world throws(ForgeError) in
       try world.domainXML(uuid: uuid)

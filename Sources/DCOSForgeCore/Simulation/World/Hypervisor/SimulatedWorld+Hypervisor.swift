@@ -161,7 +161,6 @@ extension SimulatedWorld {
     return Self.key(pool.definition.uuid, on: hypervisor)
   }
 
-  /// Throws if the volume cannot be created.
   func checkVolume(
     _ volume: VolumeDefinition, in pool: String, on hypervisor: String
   ) throws(ForgeError) {
@@ -414,7 +413,6 @@ extension SimulatedWorld {
         data: definition.dataVolumes.map { "\(directory)/\($0.volume.name)" }))
   }
 
-  /// Returns whether the VM on `disk` cannot use the network.
   func isCutOff(_ disk: String) -> Bool {
     domains.on(disk: disk).map {
       [.paused, .saved].contains($0.record.state) || $0.record.isDisconnected
@@ -455,7 +453,6 @@ extension SimulatedWorld {
     }.sorted { $0.name < $1.name }
   }
 
-  /// Returns the paths of a domain's disks, without their backing files.
   func diskPaths(of domain: Domain) -> [String] {
     domain.record.disks.map(\.path) + domain.record.extraDevices
   }

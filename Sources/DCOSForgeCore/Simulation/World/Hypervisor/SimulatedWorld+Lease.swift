@@ -8,11 +8,9 @@ extension SimulatedWorld {
     var lease: Lease
     var hypervisor = ""
     var since: Moment
-    /// The interval at which another run renews the lease, or nil if none does, as when it has
-    /// died.
+    /// The interval at which another run renews the lease, or nil if none does, as after its death.
     var interval: Duration?
 
-    /// Returns the lease as it is at `moment`, after any automatic renewals.
     func read(at moment: Moment) -> Lease {
       guard let interval else { return lease }
       let passed = moment.since(since)

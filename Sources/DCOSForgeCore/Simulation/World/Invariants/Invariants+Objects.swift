@@ -51,7 +51,6 @@ extension InvariantState {
       ? nil : "lock: the run finished without releasing its lease"
   }
 
-  /// Returns the UUIDs of the cluster's leases on all hypervisors.
   private func held(in world: SimulatedWorld) -> Set<String> {
     Set(world.leases.values.lazy.map(\.lease).filter { $0.cluster == spec.name }.map(\.uuid))
   }
@@ -69,7 +68,6 @@ extension InvariantState {
       ? "spread: \(there) of \(masters) masters are on \(made.hypervisor)" : nil
   }
 
-  /// Returns a violation unless the node is a VM of the cluster or an adopted machine.
   func ownership(of node: NodeName, _ world: SimulatedWorld) -> String? {
     if spec.node(node)?.existing != nil {
       return world.node(node)?.claim == spec.claim(of: node)
@@ -133,7 +131,6 @@ package struct ForeignObjects: Sendable {
 
   init() {}
 
-  /// Records every existing domain, network and pool as foreign.
   init(_ world: SimulatedWorld) {
     domains = world.domains.values.sorted { $0.record.uuid < $1.record.uuid }
     networks = world.networks.values.sorted { $0.definition.uuid < $1.definition.uuid }

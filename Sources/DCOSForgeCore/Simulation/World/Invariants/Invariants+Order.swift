@@ -119,8 +119,7 @@ extension InvariantState {
     installing.remove(disk)
   }
 
-  /// Returns a violation if the installer starts again, unless its earlier run failed or was
-  /// undone.
+  /// Returns a violation if the installer starts again, unless its last run failed or was undone.
   func checkInstalledOnce(_ node: NodeName, _ world: SimulatedWorld) -> String? {
     guard let disk = world.node(node)?.disk, installing.contains(disk) else { return nil }
     return "once: DC/OS's installer starts on \(node) a second time"
@@ -181,8 +180,7 @@ extension InvariantState {
       ? nil : "quorum: \(node.name) is shut down while \(staying) other masters run"
   }
 
-  /// Returns a violation if Docker or DC/OS is installed on a node before its data disks are
-  /// mounted.
+  /// Returns a violation if Docker or DC/OS is installed before the node's data disks are mounted.
   func checkDataDisksMounted(_ name: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String?
   {
     guard [.prepare, .install].contains(task.kind), let node = world.node(name),

@@ -7,7 +7,6 @@ import ForgeSupport
 
 /// The invariants that a run reports the truth, keeps its limits, and leaks no secrets.
 extension InvariantState {
-  /// Returns the invariant that this event of the run violates, if any.
   mutating func evaluate(_ event: Event, _ world: SimulatedWorld) -> String? {
     checks += 1
     if let violation = checkTaskLossReported(event.kind, world) { return violation }
@@ -97,7 +96,6 @@ extension InvariantState {
 
   // MARK: secrets
 
-  /// Returns a violation if any of the texts contains a private key.
   func secrets(_ texts: [String]) -> String? {
     texts.contains { containsSecret($0.utf8) } ? "secret: a private key appears in an event" : nil
   }
@@ -133,7 +131,6 @@ extension InvariantState {
 }
 
 extension ForgeError {
-  /// The texts that are shown to the operator.
   fileprivate var texts: [String] {
     [summary, subject, observed, advice] + findings.flatMap { [$0.check, $0.detail, $0.fix] }
   }
@@ -147,7 +144,6 @@ extension StepOutcome {
     }
   }
 
-  /// The texts that are shown to the operator.
   fileprivate var texts: [String] {
     switch self {
     case .changed(let text), .unchanged(let text), .skipped(_, let text): [text]

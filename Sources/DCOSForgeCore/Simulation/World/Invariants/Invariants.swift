@@ -33,8 +33,7 @@ package final class Invariants: Sendable {
 
   private let state: Locked<InvariantState>
 
-  /// Creates the invariants. `secret` appears in each of the cluster's private keys and nowhere
-  /// else.
+  /// Creates the invariants. `secret` appears in each private key of the cluster, and only there.
   package init(_ spec: ClusterSpec, secret: String) {
     state = Locked(InvariantState(spec, secret: secret))
   }
@@ -48,14 +47,12 @@ package final class Invariants: Sendable {
   /// Everything recorded so far, from which another simulation can continue.
   package var knowledge: InvariantState { state.withLock(\.self) }
 
-  /// Records the existing libvirt objects as foreign, and starts checking the world's events.
   package func watch(_ cluster: SimulatedCluster) {
     let world = cluster.state
     state.withLock { $0.foreign = ForeignObjects(world) }
     evaluate(cluster)
   }
 
-  /// Starts checking every later event of the world.
   package func evaluate(_ cluster: SimulatedCluster) {
     cluster.observe { [state] event, world in
       state.withLock { $0.evaluate(event, world) }
@@ -70,7 +67,6 @@ package final class Invariants: Sendable {
     }
   }
 
-  /// Records the losses that the operator was shown and agreed to in the current run.
   package func agree(to losses: [Loss]) {
     state.withLock { $0.agreed.formUnion(losses.map(\.key)) }
   }
@@ -97,7 +93,6 @@ package final class Invariants: Sendable {
     }
   }
 
-  /// Returns a violation if a run that was not killed has left a lease behind.
   package func inspectEnd(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.checkLeaseReleased(in: world) } }
   }
@@ -107,7 +102,6 @@ package final class Invariants: Sendable {
     cluster.read { world in state.withLock { $0.inspect(world) } }
   }
 
-  /// Returns a violation if an object of the cluster remains, or a foreign one has changed.
   package func leftovers(_ cluster: SimulatedCluster) -> String? {
     cluster.read { world in state.withLock { $0.leftovers(world) } }
   }
@@ -173,7 +167,6 @@ package struct InvariantState: Sendable {
   var runBegan = Moment(sinceStart: .zero)
   /// The system disks of agents that lost tasks in an upgrade, until a run reports that loss.
   var losses: Set<String> = []
-  /// The losses that the operator has agreed to in the current run.
   var agreed: Set<Loss.Key> = []
   /// The volumes that store a node's data, by their key in the simulated world.
   var dataVolumes: [String: VolumeID] = [:]
@@ -238,7 +231,6 @@ package struct InvariantState: Sendable {
     }
   }
 
-  /// Returns the domain that has the node's domain name, even if the cluster does not own it.
   func domain(_ node: NodeName, _ world: SimulatedWorld) -> SimulatedWorld.Domain? {
     world.domains.named("\(spec.name)-\(node)")
   }
@@ -264,7 +256,6 @@ package struct InvariantState: Sendable {
       }?.volumes ?? [:]
   }
 
-  /// Returns the invariant that this event of the world violates, if any.
   mutating func evaluate(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     checks += 1
     defer { note(event, world) }

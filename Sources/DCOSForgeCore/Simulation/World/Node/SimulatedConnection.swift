@@ -148,7 +148,6 @@ package final class SimulatedConnection: NodeConnection {
     if !result.standardError.isEmpty { output(.standardError(Array(result.standardError.utf8))) }
   }
 
-  /// Applies `work` to the world, or throws if the connection is broken or its run has ended.
   private func change<Value: Sendable>(
     _ work: (inout SimulatedWorld) -> Value
   ) throws(ForgeError) -> Value {
@@ -187,7 +186,6 @@ package final class SimulatedConnection: NodeConnection {
     }
   }
 
-  /// Injects a reboot or a dropped connection halfway through a step of a task.
   private func injectFault(
     _ plannedFault: SimulatedWorld.PlannedFault, _ step: SimulatedWorld.TaskStep?,
     _ deadline: Moment

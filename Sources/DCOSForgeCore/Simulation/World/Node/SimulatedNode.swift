@@ -18,9 +18,7 @@ package struct SimulatedNode: Sendable {
     var inputs: String
     /// The DC/OS versions for which there are upgrade scripts.
     var releases: [DCOSVersion]
-    /// The checksum of `dcos_install.sh`.
     var installer: SHA256Sum
-    /// The addresses in `master_list`.
     var masters: [IPv4Address]
     /// The configuration files that were the input, keyed like ``ActiveConfiguration/files``.
     var genconf: [String: [UInt8]] = [:]
@@ -55,7 +53,6 @@ package struct SimulatedNode: Sendable {
   package internal(set) var cloudInit = CloudInit.running
   /// The time settings that dcosforge has applied, or nil for the image's defaults.
   package internal(set) var time: TimeSettings?
-  /// Whether the kernel considers the clock synchronized.
   package internal(set) var isClockSynchronised = false
   /// The prerequisites, such as `selinux`, that have been installed or fixed.
   package internal(set) var satisfied: Set<String> = []
@@ -63,7 +60,6 @@ package struct SimulatedNode: Sendable {
   var scripts: Set<String> = []
   /// The uploaded files and the private host key, by path.
   package internal(set) var files: [String: ByteSource] = [:]
-  /// The permission bits of each file, by path.
   var modes: [String: UInt16] = [:]
   /// The settings of the nginx container that serves the install files, if it runs.
   package internal(set) var serving: NginxSettings?
@@ -72,11 +68,9 @@ package struct SimulatedNode: Sendable {
   package internal(set) var mounted: [DataDisk] = []
   /// The mount points that failed because their disks have no file system.
   var failedMounts: [String] = []
-  /// Whether DC/OS may be installed although the data disks have state from an earlier
-  /// installation.
+  /// Whether DC/OS may be installed although the data disks have an earlier installation's state.
   var isReimaged = false
-  /// Whether the agent withholds the `MOUNT` disks that lost their reservations, to protect their
-  /// data.
+  /// Whether the agent withholds `MOUNT` disks that lost their reservations, to protect their data.
   var withholdsDisks = false
   /// The DC/OS version whose packages were unpacked ahead of the installation, if any.
   package internal(set) var stage: String?
@@ -107,7 +101,6 @@ package struct SimulatedNode: Sendable {
   var exhibitorView: [SimulatedEnsemble.Member] = []
   /// The inputs that DC/OS was installed from, one per line, or nil on a fresh disk.
   package internal(set) var installedFrom: String?
-  /// Whether dcosforge has recorded `installedFrom` on the node.
   var hasRecord = true
   /// The outdated record of the inputs, if DC/OS was changed outside dcosforge.
   var staleRecord: String?
@@ -134,7 +127,6 @@ package struct SimulatedNode: Sendable {
   var activated = Moment(sinceStart: .zero)
   /// The moment since which the master's services have run. Losing the leadership restarts them.
   var electing = Moment(sinceStart: .zero)
-  /// The ID of the unfinished upgrade, if any.
   var unfinishedChange: String?
   /// The agent ID and the running tasks that were saved before an upgrade, one per line.
   var notedTasks = ""
@@ -188,7 +180,6 @@ package struct SimulatedNode: Sendable {
     dcosStarted = nil
   }
 
-  /// The role for which DC/OS is installed, or nil if the installation is not complete.
   package var installedRole: NodeRole? {
     if case .installed(let role) = dcos { role } else { nil }
   }
@@ -234,7 +225,6 @@ extension SimulatedNode {
       }
     }
 
-    /// Returns the JSON string that follows the first colon of the line.
     private static func value(in line: String) -> String? {
       guard let colon = line.firstIndex(of: ":"), let end = line.lastIndex(of: "\"") else {
         return nil

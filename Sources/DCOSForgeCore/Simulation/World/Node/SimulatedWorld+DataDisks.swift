@@ -10,8 +10,7 @@ struct SimulatedFileSystem: Sendable {
 }
 
 extension SimulatedNode {
-  /// The file that, in the simulation, lists the reserved `MOUNT` disks' mount points, one per
-  /// line.
+  /// The simulation's file of the reserved `MOUNT` disks, with one mount point per line.
   static let reservationsPath = "/var/lib/mesos/slave/meta/resources/resources.info"
   static let zooKeeperPath = "/var/lib/dcos/exhibitor/zookeeper"
 
@@ -56,8 +55,7 @@ extension SimulatedNode {
   }
 }
 
-/// Data disks, whose content is in the ``SimulatedNode`` while it runs, and otherwise in the
-/// volume.
+/// Data disks, whose content is in the ``SimulatedNode`` while it runs, or else in the volume.
 extension SimulatedWorld {
   private func volume(of data: DataDisk, on disk: String) -> (pool: String, name: String)? {
     guard let domain = domains.on(disk: disk),

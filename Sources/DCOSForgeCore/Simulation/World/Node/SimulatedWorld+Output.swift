@@ -5,7 +5,6 @@ import ForgeSupport
 
 /// The output of node tasks, in the report formats of `NodeProtocol`.
 extension SimulatedWorld {
-  /// Returns the exit status and output of a task whose steps have finished.
   func result(of task: NodeTask, _ taskSchedule: TaskSchedule, on disk: String) -> CommandResult {
     guard let node = machines[disk] else { return Self.failed("no such VM") }
     switch task {
@@ -99,7 +98,6 @@ extension SimulatedWorld {
 
   // MARK: an operator's commands
 
-  /// Returns the duration of a shell command. Only `sleep` takes any time.
   static func time(of command: String) -> Duration {
     let words = command.split(separator: " ")
     guard words.first == "sleep", words.count == 2, let seconds = Double(words[1]) else {
@@ -191,7 +189,6 @@ extension SimulatedWorld {
 }
 
 extension SimulatedCluster {
-  /// Returns the checksum of the `dcos_install.sh` that is generated from these inputs.
   package static func installer(of inputs: String) -> SHA256Sum {
     SHA256Sum(hashing: Array(inputs.utf8))
   }

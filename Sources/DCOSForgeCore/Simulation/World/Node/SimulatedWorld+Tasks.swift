@@ -6,12 +6,10 @@ import ForgeSupport
 /// The duration and the effects of node tasks.
 extension SimulatedWorld {
   enum TaskStep: Sendable {
-    /// A step that takes the given time, and then applies its effect.
     case work(Duration, Effect)
     case wait(Waiting)
   }
 
-  /// The change that one step makes to the node or the cluster.
   enum Effect: Sendable {
     case nothing
     case configureTime(TimeSettings)
@@ -46,7 +44,6 @@ extension SimulatedWorld {
     case cloudInit, generation, installation, upgrade
   }
 
-  /// A fault in the middle of a task.
   enum PlannedFault: Sendable {
     case drop, reboot
   }
@@ -62,7 +59,6 @@ extension SimulatedWorld {
     var refusal: Refusal?
     /// Mesos's response to the operator API call, which stays 503 unless the call is applied.
     var mesosAnswer: OperatorAnswer = (503, "")
-    /// What a task that talks to Marathon prints.
     var marathonOutput = ""
     /// Whether the task waits for a background process that an earlier connection started.
     var hasJoined = false
@@ -70,7 +66,6 @@ extension SimulatedWorld {
     var failures: Int { preflight.count { $0.hasPrefix("FAIL") || $0.hasSuffix("FAIL") } }
   }
 
-  /// Returns the steps that the task will perform, given the current state of its node.
   mutating func begin(_ task: NodeTask, on disk: String) -> TaskSchedule {
     var taskSchedule = TaskSchedule()
     guard let node = machines[disk] else { return taskSchedule }

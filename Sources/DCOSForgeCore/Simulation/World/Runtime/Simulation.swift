@@ -7,7 +7,6 @@ package enum Simulation {
   /// The limits beyond which a run counts as never finishing.
   package struct Limits: Hashable, Sendable {
     package var virtualTime = Duration.seconds(24 * 3600)
-    /// The maximum number of executor jobs.
     package var jobs = 2_000_000
 
     package init() {}
@@ -17,12 +16,10 @@ package enum Simulation {
 
   package struct Outcome<Value: Sendable>: Sendable {
     package var value: Value
-    /// A digest of every scheduling choice and event, which is the same for a seed in every
-    /// process.
+    /// A digest of every scheduling choice and event. A seed gives the same one in every process.
     package var digest: UInt64
     /// The duration in virtual time.
     package var elapsed: Duration
-    /// The number of executor jobs that ran.
     package var jobs: Int
   }
 
@@ -31,18 +28,14 @@ package enum Simulation {
     package enum Reason: Hashable, Sendable {
       /// A state in which no job is runnable and no task sleeps on the virtual clock.
       case deadlock
-      /// An exceeded limit of virtual time.
       case virtualTime
-      /// An exceeded limit of executor jobs.
       case jobs
-      /// A violation that an observer reported.
       case violation(String)
       /// A deliberate kill by the simulation.
       case killed
     }
 
     package var reason: Reason
-    /// The seed that reproduces the failure.
     package var seed: UInt64
     package var moment: Moment
     package var lastEvents: [String]

@@ -37,7 +37,6 @@ final class SimulationExecutor: TaskExecutor {
     return true
   }
 
-  /// The number of jobs that have run.
   var count: Int { state.withLock { $0.count } }
 
   /// A digest of every scheduling choice so far.

@@ -1,7 +1,6 @@
 /// The ranges from which the seed draws the durations of simulated operations.
 package struct SimulationTimings: Hashable, Sendable {
   package var hypervisorCall = Duration.milliseconds(2)...(.milliseconds(80))
-  /// The rate of uploads.
   package var bytesPerSecond: Int64 = 200_000_000
   /// The time to open an SSH connection, and for each request on it.
   package var exchange = Duration.milliseconds(5)...(.milliseconds(60))
@@ -11,7 +10,6 @@ package struct SimulationTimings: Hashable, Sendable {
   package var cloudInit = Duration.seconds(2)...(.seconds(20))
   /// The time from configuring a node's clock until it is synchronized.
   package var clockSync = Duration.seconds(3)...(.seconds(40))
-  /// The time to install one prerequisite.
   package var prerequisite = Duration.milliseconds(200)...(.seconds(12))
   /// The time to remove a VM's identity from its disk, which makes it a prepared layer.
   package var seal = Duration.milliseconds(500)...(.seconds(5))
@@ -29,11 +27,9 @@ package struct SimulationTimings: Hashable, Sendable {
   package var backup = Duration.seconds(1)...(.seconds(10))
   /// The time from Exhibitor's first poll until ZooKeeper runs.
   package var zooKeeperStart = Duration.milliseconds(200)...(.seconds(2))
-  /// The time to elect a ZooKeeper leader.
   package var election = Duration.seconds(2)...(.seconds(25))
   /// The time from a ZooKeeper election until another member follows the leader.
   package var follow = Duration.milliseconds(500)...(.seconds(10))
-  /// The interval at which Exhibitor polls the ensemble.
   package var exhibitorPoll = Duration.seconds(30)
   /// The time from when the ensemble serves until a Mesos leader is elected.
   package var mesosElection = Duration.seconds(3)...(.seconds(30))

@@ -10,7 +10,6 @@ package final class VirtualClock: ForgeClock {
     var continuation: CheckedContinuation<Void, any Error>
   }
 
-  /// The deadline at which a sleeping task wakes.
   private struct Alarm: Comparable {
     var moment: Moment
     var id: UInt64
@@ -49,7 +48,6 @@ package final class VirtualClock: ForgeClock {
       return nil
     }
 
-    /// Returns the earliest alarm whose task still sleeps, and discards the stale ones before it.
     mutating func nextAlarm() -> Alarm? {
       while let alarm = alarms.first, sleepers[alarm.id] == nil { _ = alarms.removeFirst() }
       return alarms.first
@@ -64,7 +62,6 @@ package final class VirtualClock: ForgeClock {
 
   package var now: Moment { state.withLock { $0.now } }
 
-  /// The virtual calendar time, in milliseconds since 1970.
   package var wallMilliseconds: Int64 { Self.calendarStart + now.sinceStart.wholeMilliseconds }
 
   /// The calendar time at the start, 2024-01-01 00:00 UTC, in milliseconds since 1970.
@@ -104,11 +101,9 @@ package final class VirtualClock: ForgeClock {
     }
   }
 
-  /// The earliest deadline of a sleeping task.
   var nextMoment: Moment? { state.withLock { $0.nextAlarm()?.moment } }
 
-  /// Advances the clock and wakes the tasks that are due. Tasks with equal deadlines wake in the
-  /// order in which they went to sleep.
+  /// Advances the clock and wakes the due tasks. In a tie, the one that slept first wakes first.
   func advance(to moment: Moment) {
     state.withLock { $0.now = max($0.now, moment) }
     while let sleeper = state.withLock({ $0.takeDue() }) { sleeper.continuation.resume() }

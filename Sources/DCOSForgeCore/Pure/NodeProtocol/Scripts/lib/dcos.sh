@@ -75,7 +75,7 @@ find_release() {
 }
 
 # has_network_manager: whether dcos-net-setup.py would configure NetworkManager, by its own test.
-# A drop-in that empties ExecStartPre decides for itself what runs.
+# It is false if a drop-in clears dcos-net's ExecStartPre, because that script may then not run.
 has_network_manager() {
   [[ $(uname -r) == *el* ]] && has_unit NetworkManager.service &&
     ! grep -qsx 'ExecStartPre=' /etc/systemd/system/dcos-net.service.d/*.conf

@@ -133,7 +133,6 @@ package struct NodesReport: Hashable, Sendable {
     /// The host name that Mesos or Mesos-DNS reports.
     package var hostname: String
     package var ip: String
-    /// The ID that Mesos assigned, if it reports one.
     package var id: String?
     package var kind: Kind
     /// Whether Mesos considers the agent active, or nil for a master.
@@ -158,8 +157,7 @@ package struct NodesReport: Hashable, Sendable {
   package var leader: String
   /// The agents and then the masters, each sorted by address.
   package var members: [Member]
-  /// The reason, if any, why Mesos-DNS could not list the masters. They then come from the cluster
-  /// file.
+  /// The reason why Mesos-DNS could not list the masters, which then come from the cluster file.
   package var mesosDNSFailure: String?
 
   private struct Master: Decodable {
@@ -181,7 +179,6 @@ package struct NodesReport: Hashable, Sendable {
     var ip: String
   }
 
-  /// Parses the response to ``ClusterQuery/nodes``.
   package init(
     _ result: CommandResult, on node: NodeSpec, of spec: ClusterSpec
   ) throws(ForgeError) {
@@ -223,7 +220,6 @@ package struct NodesReport: Hashable, Sendable {
     members = agents.sorted(by: Self.isBefore) + masters.sorted(by: Self.isBefore)
   }
 
-  /// Returns the agents in the cluster file that Mesos does not list as active.
   package func missingAgents(of spec: ClusterSpec) -> [NodeSpec] {
     let active = Set(members.filter { $0.isActive != false }.map(\.ip))
     return spec.nodes.filter { $0.role.isAgent && !active.contains($0.address.description) }
@@ -264,10 +260,8 @@ package struct ServicesReport: Hashable, Sendable {
   }
 
   package var leader: String
-  /// The services, sorted by name.
   package var services: [Service]
 
-  /// Parses the response to ``ClusterQuery/services``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "listing the services"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -287,7 +281,6 @@ package struct ServicesReport: Hashable, Sendable {
 package struct MarathonReport: Hashable, Sendable {
   package var content: JSONValue
 
-  /// Parses the response to ``ClusterQuery/marathon``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let report = try NodeReport(result, of: action, on: node.name.description)

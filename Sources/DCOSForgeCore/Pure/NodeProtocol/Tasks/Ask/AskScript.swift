@@ -9,7 +9,6 @@ extension NodeScript {
       PackageResources.ask_sh, encodesBodiesAsBase64: question == .workloads)
   }
 
-  /// Returns a script that prints each HTTP response as a record named after its request.
   static func requests(
     _ requests: [(name: String, url: String, body: String)], _ task: [UInt8],
     encodesBodiesAsBase64: Bool = false

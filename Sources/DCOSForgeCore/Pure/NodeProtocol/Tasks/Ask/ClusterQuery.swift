@@ -3,13 +3,9 @@ import ForgeModel
 /// A read-only query to the running cluster's HTTP APIs, sent through one of its nodes. The node
 /// queries the internal ports directly, because Admin Router may require a login.
 package enum ClusterQuery: String, CaseIterable, Sendable {
-  /// The masters and agents, as `dcos node` lists them.
   case nodes
-  /// The services that are registered with Mesos, as `dcos service` lists them.
   case services
-  /// Marathon's information about itself, as `dcos marathon about` prints it.
   case marathon
-  /// Marathon's deployments in progress.
   case deployments
   /// The app, pod, group and job definitions of Marathon and Metronome, encoded in Base64.
   case workloads
@@ -72,7 +68,6 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
     }
   }
 
-  /// Returns the output that a node would print for these responses.
   package static func text(_ answers: [(Request.Kind, HTTPResult)]) -> String {
     answers.map { NodeReport.line($0.rawValue, $1) }.joined() + NodeReport.end
   }

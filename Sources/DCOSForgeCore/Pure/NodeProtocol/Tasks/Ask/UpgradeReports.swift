@@ -12,7 +12,6 @@ package struct DeploymentsReport: Hashable, Sendable {
   /// The apps and pods being deployed, and the ID of each deployment that names none.
   package var apps: [String]
 
-  /// Parses the response to ``ClusterQuery/deployments``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -90,7 +89,6 @@ package struct AgentStateReport: Hashable, Sendable {
   /// Whether the agent may restart with more attributes, as DC/OS configures it.
   package var allowsAddedAttributes = false
 
-  /// Parses the response to ``ClusterQuery/agentState``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying the Mesos agent"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -128,7 +126,6 @@ package struct AgentStateReport: Hashable, Sendable {
   /// The IDs of the agent and its running tasks, one per line, for storing on the node.
   package var note: String { ([id] + running.sorted()).joined(separator: "\n") }
 
-  /// Parses a ``note``.
   package init?(note: String) {
     let lines = ReportText.lines(note).map(String.init)
     guard let id = lines.first else { return nil }
@@ -145,7 +142,6 @@ package struct AgentStateReport: Hashable, Sendable {
       + (ended.isEmpty ? "" : "; \(ended.count) finished or killed in the meantime: \(names)")
   }
 
-  /// Describes the loss, if any, of the agent's ID or tasks between this state and `later`.
   package func loss(in later: Self) -> String? {
     guard later.id == id else { return "agent ID changed from \(id) to \(later.id)" }
     let lost = running.subtracting(later.running).subtracting(later.finished).sorted()

@@ -102,7 +102,6 @@ extension JSONValue {
     if case .string(let text) = self { text } else { nil }
   }
 
-  /// All strings in the value, at any depth.
   fileprivate var texts: [String] {
     if let text { return [text] }
     let children: [JSONValue] = items ?? members.map(\.value)

@@ -10,11 +10,9 @@ package struct Workloads: Hashable, Sendable {
 
   /// The definitions, sorted by kind and then by ID.
   package private(set) var definitions: [Workload] = []
-  /// The reason for each kind of definition that could not be read.
   package private(set) var failures: [Workload.Kind: String] = [:]
 
   /// Parses the bodies of GET `/v2/apps`, `/v2/pods`, `/v2/groups` and `/v1/jobs?embed=schedules`.
-  /// A body that is nil or invalid is recorded in ``failures``.
   package init(apps: [UInt8]?, pods: [UInt8]?, groups: [UInt8]?, jobs: [UInt8]?) {
     let bodies: [(Workload.Kind, [UInt8]?)] = [
       (.app, apps), (.pod, pods), (.group, groups), (.job, jobs),
@@ -29,7 +27,6 @@ package struct Workloads: Hashable, Sendable {
     }
   }
 
-  /// Parses the response to ``ClusterQuery/workloads``, and throws if no kind could be read.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon and Metronome"
     let report = try NodeReport(result, of: action, on: node.name.description)

@@ -81,7 +81,6 @@ package struct BackupReport: Hashable, Sendable {
     hasOlderSnapshots = record.hasOlderSnapshots
   }
 
-  /// Returns the output that a node would print for this result.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

@@ -1,5 +1,4 @@
-/// A part of a backup that can be restored separately. The raw value is its name on the command
-/// line.
+/// A part of a backup that can be restored separately, named as on the command line.
 package enum BackupStore: String, CaseIterable, Sendable {
   case zooKeeper = "zookeeper"
   case users, etcd, mesos

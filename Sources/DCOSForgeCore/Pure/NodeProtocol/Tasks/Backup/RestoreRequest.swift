@@ -81,7 +81,6 @@ package struct RestoreReport: Codable, Hashable, Sendable {
     note = note.shortened(to: 200)
   }
 
-  /// The output with which a node gives this report.
   package var text: String { NodeReport.line("restore", self) + NodeReport.end }
 }
 

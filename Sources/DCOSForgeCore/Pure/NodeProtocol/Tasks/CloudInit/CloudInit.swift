@@ -12,7 +12,6 @@ package struct CloudInit: Sendable {
   private let names: String
   /// Whether the shared part lists the agents. Otherwise each agent adds only its own name.
   private let listsAgentsInHosts: Bool
-  /// The authorized keys, starting with the cluster's own.
   private let logins: [String]
 
   /// The number of nodes above which the shared `/etc/hosts` omits the agents. The total size of

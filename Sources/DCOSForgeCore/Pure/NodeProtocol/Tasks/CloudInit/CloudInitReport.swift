@@ -14,9 +14,8 @@ extension NodeScript {
   }
 }
 
-/// The result of ``NodeTask/awaitCloudInit``. A node needs cloud-init to set its address, host key,
-/// login, host name and disk size. The SSH connection that delivered this report already verifies
-/// the first three.
+/// The result of cloud-init, which must set a node's address, host key, login, host name and disk
+/// size. The SSH connection that delivered the report already verifies the first three.
 package struct CloudInitReport: Sendable {
   /// The failures of cloud-init that did not harm the node.
   package private(set) var warnings: [String] = []
@@ -33,16 +32,14 @@ package struct CloudInitReport: Sendable {
     var rootBytes: InRange<NodeNumbers.Size>?
   }
 
-  /// The envelope of `result.json` and `status.json`, as written by `status_wrapper` in
-  /// cloudinit/cmd/main.py.
+  /// The envelope of `result.json` and `status.json` (`status_wrapper` in cloudinit/cmd/main.py).
   private struct File<Content: Decodable>: Decodable { var v1: Content }
 
   /// The errors in `result.json`, or those of one boot stage in `status.json`. Decoding never
   /// fails, because `status.json` also has values that are not objects next to the stages.
   private struct Problems: Decodable {
     var errors: [String] = []
-    /// The recoverable errors by log level. Since cloud-init 23.4, they make `cloud-init status`
-    /// exit with 2.
+    /// The errors by log level that make `cloud-init status` exit with 2 since version 23.4.
     var recoverable: [String: [String]] = [:]
 
     enum CodingKeys: String, CodingKey {
@@ -61,8 +58,7 @@ package struct CloudInitReport: Sendable {
   private static let diskModules = ["growpart", "resizefs"]
   private static let warningLimit = 5
 
-  /// Throws a `step` error if the output is truncated, or if a failed module left the node with the
-  /// wrong host name or disk size.
+  /// Throws if a failed module left the node with the wrong host name or disk size.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let record: Record
     do throws(ForgeError) {
@@ -141,7 +137,6 @@ package struct CloudInitReport: Sendable {
       .shortened(to: 200)
   }
 
-  /// The node script's output after cloud-init succeeded.
   package static var text: String {
     NodeReport.line(Record.kind, Record(state: "done")) + NodeReport.end
   }

@@ -22,9 +22,7 @@ package struct EvidenceReport: Sendable {
   /// The most parts accepted from a node, which normally sends about 35.
   private static let partLimit = 100
 
-  /// The results, in the order in which the commands ran.
   package let parts: [Part]
-  /// Whether the script ran to its end.
   package let isComplete: Bool
 
   /// Parses the script's output, even if it is truncated.
@@ -35,7 +33,6 @@ package struct EvidenceReport: Sendable {
     isComplete = output.hasSuffix(NodeReport.end)
   }
 
-  /// Returns the output that the script would print for these results.
   package static func text(_ parts: [(name: String, text: String, status: Int)]) -> String {
     parts.map { part in
       NodeReport.line(

@@ -80,7 +80,6 @@ extension FactsReport {
     }
   }
 
-  /// The kind of the record about the DC/OS installation.
   private static let installation = "dcos"
 
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
@@ -112,7 +111,6 @@ extension FactsReport {
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
 
-  /// Returns the output that a node would print for these facts.
   package static func text(_ facts: Self) -> String {
     var installation: InstallationRecord =
       switch facts.dcos {

@@ -4,7 +4,6 @@ package import ForgeModel
 package struct FactsReport: Hashable, Sendable {
   package var hostname: String
   package var prerequisites: [PrerequisiteRecord]
-  /// The state of the clock, or nil if it could not be read.
   package var clock: ClockRecord?
   /// Whether the time service already has the requested settings.
   package var isTimeSet: Bool
@@ -28,8 +27,7 @@ package struct FactsReport: Hashable, Sendable {
   package var rebuild: RebuildState?
   /// Whether an unfinished restore or rebuild keeps the master's ZooKeeper from starting.
   package var isFenced = false
-  /// The inputs of the bootstrap node's last successful run of `dcos_generate_config.sh`, as one
-  /// `NAME VALUE` line each.
+  /// The inputs of the last successful `dcos_generate_config.sh`, as one `NAME VALUE` line each.
   package var generated: String?
   /// The SHA-256 of `dcos_install.sh`, if the bootstrap node serves the last generated files.
   package var served: SHA256Sum?
@@ -56,7 +54,6 @@ package struct FactsReport: Hashable, Sendable {
 /// `/opt/mesosphere/active/dcos-config` exists and the marker `/opt/mesosphere/bootstrap` does not,
 /// because DC/OS's `pkgpanda/actions.py` removes the marker last.
 package enum DCOSState: Hashable, Sendable {
-  /// No trace of DC/OS.
   case absent
   /// An installation whose `dcos_install.sh` or dcos-setup is still running.
   case installing

@@ -13,7 +13,6 @@ package struct FetchReport: Hashable, Sendable {
   /// The speed below which dcos-download aborts a transfer.
   package static let minimumBytesPerSecond = 100_000.0
 
-  /// The result of requesting one file from the bootstrap URL.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "served"
 
@@ -62,8 +61,7 @@ package struct FetchReport: Hashable, Sendable {
     package init(text: String) { self.text = text }
   }
 
-  /// Parses the output of ``NodeTask/fetchServed(url:)``, and throws if a file is missing, is not
-  /// what DC/OS expects, or downloads too slowly.
+  /// Throws if a file is missing, is not what DC/OS expects, or downloads too slowly.
   package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
     let action = "fetching from the bootstrap node"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -113,13 +111,11 @@ package struct FetchReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the output that a node would print for these downloads.
   package static func text(_ files: [Record], _ urls: URLsRecord) -> String {
     files.map { NodeReport.line(Record.kind, $0) }.joined()
       + NodeReport.line(URLsRecord.kind, urls) + NodeReport.end
   }
 
-  /// A line for the run's journal.
   package var summary: String {
     "dcos_install.sh \(installerBytes) bytes, bootstrap \(bootstrapID)"
       + (archiveBytes.map { " \($0) bytes" } ?? "") + ", \(Int(bytesPerSecond / 1000)) kB/s"

@@ -20,7 +20,6 @@ package struct GenerationFinding: Hashable, Sendable {
 package struct GenerateReport: Hashable, Sendable {
   /// Whether `genconf/serve` was generated anew, rather than found current.
   package var changed: Bool
-  /// The errors, in the order in which they were printed.
   package var findings: [GenerationFinding]
   /// One node upgrade script for each DC/OS version to upgrade from.
   package var scripts: [UpgradeScript] = []
@@ -55,8 +54,7 @@ package struct GenerateReport: Hashable, Sendable {
     self.findings = findings
   }
 
-  /// Parses the output of ``NodeTask/generate(_:)``. Errors that DC/OS reports are not thrown but
-  /// stored in ``findings``, for ``failure(on:)``.
+  /// Stores the errors that DC/OS reports in ``findings``, instead of throwing them.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "generating DC/OS"
     let report = try NodeReport(result, of: action, on: node.description)
@@ -86,7 +84,6 @@ package struct GenerateReport: Hashable, Sendable {
     scripts = report.records(UpgradeScript.kind, as: UpgradeScript.self)
   }
 
-  /// Returns the output that the bootstrap node would print for this result.
   package static func text(_ record: Record, scripts: [UpgradeScript] = []) -> String {
     scripts.map { NodeReport.line(UpgradeScript.kind, $0) }.joined()
       + NodeReport.line(Record.kind, record) + NodeReport.end

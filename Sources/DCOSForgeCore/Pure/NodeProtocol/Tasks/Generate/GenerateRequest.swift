@@ -11,7 +11,6 @@ package struct GenerateRequest: Hashable, Sendable {
   package var inputs: String
   /// The DC/OS versions to upgrade nodes from, whose files the bootstrap node keeps serving.
   package var releases: [DCOSVersion] = []
-  /// The installer's name in ``directory``.
   package var fileName = "dcos_generate_config.sh"
   /// A test that the installer must pass first, unless it already has on this bootstrap node.
   package var proof: Proof?

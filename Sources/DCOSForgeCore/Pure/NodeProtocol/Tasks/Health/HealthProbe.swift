@@ -20,7 +20,6 @@ package struct HealthProbe: Hashable, Sendable {
     /// Exhibitor's view of the ZooKeeper ensemble.
     case exhibitor
     case mesosAgent = "mesos-agent"
-    /// Admin Router on an agent.
     case agentRouter = "agent-router"
     /// The frameworks and agents that the Mesos leader knows.
     case mesosSummary = "mesos-summary"
@@ -107,8 +106,7 @@ package struct HealthProbe: Hashable, Sendable {
   /// The units to check in addition to those that `dcos.target` wants.
   package static let hostUnits = ["docker.service", "firewalld.service"]
 
-  /// The paths to which DC/OS writes. Their file systems are checked, and those below DC/OS's own
-  /// directories.
+  /// The paths to which DC/OS writes. File systems below DC/OS's own directories are checked too.
   static let paths = [
     "/", "/var/lib", "/var/lib/dcos", "/var/lib/docker", "/var/lib/mesos", "/var/log", "/opt",
     "/run", "/tmp",

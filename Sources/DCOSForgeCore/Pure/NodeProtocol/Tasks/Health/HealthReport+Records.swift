@@ -2,22 +2,17 @@ import ForgeModel
 import FoundationEssentials
 
 extension HealthReport {
-  /// The kind of the record about the DC/OS installation.
   static let installation = "installation"
 
   /// A command that the health script runs. The raw value is the kind of its ``OutcomeRecord``.
   package enum Question: String, Sendable {
     /// The unit states from `systemctl show`.
     case units
-    /// The free space of the file systems.
     case disk
-    /// The node's own IP addresses.
     case addresses
-    /// The ARP table.
     case neighbours
     /// A ping of the Docker daemon.
     case docker
-    /// The rules of the packet filter.
     case filter
     /// DC/OS's `detect_ip`.
     case detect
@@ -65,7 +60,6 @@ extension HealthReport {
       self.ended = ended
     }
 
-    /// The line that the health script prints just before its `end` record.
     var line: String { #"{"record":"\#(Self.kind)","began":\#(began),"ended":\#(ended)}"# + "\n" }
   }
 
@@ -95,7 +89,6 @@ extension HealthReport {
     package var isRefused: Bool { error.hasSuffix("Connection refused") }
   }
 
-  /// The result of querying a name server.
   package struct NameServerRecord: Codable, Hashable, Sendable {
     static let kind = "name-server"
 

@@ -21,7 +21,6 @@ package struct UnitState: Hashable, Sendable {
     self.mainStatus = mainStatus
   }
 
-  /// Parses the output of `systemctl show`, which has one block of `Key=value` lines per unit.
   package static func parse(_ output: String) -> [String: UnitState] {
     var states: [String: UnitState] = [:]
     var values: [Substring: String] = [:]
@@ -140,7 +139,6 @@ package struct HealthReport: Hashable, Sendable {
 
   package struct PingReply: Hashable, Sendable {
     package var peer: IPv4Address
-    /// The ICMP sequence number.
     package var number: UInt16
 
     /// Parses a line of `ping`, such as `64 bytes from 10.1.1.50: icmp_seq=3 ttl=64 time=0.4 ms`.
@@ -187,7 +185,6 @@ package struct HealthReport: Hashable, Sendable {
     }
   }
 
-  /// Parses the output of ``NodeTask/readHealth(_:)``, and throws if it is truncated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     try self.init(NodeReport(result, of: Self.action, on: node.description), on: node)
   }
@@ -257,7 +254,6 @@ package struct HealthReport: Hashable, Sendable {
     ReportText.lines(outcome?.text ?? "")
   }
 
-  /// Returns the path from a line such as `read-only /var/log`.
   private static func path(in line: Substring, that state: String) -> String? {
     line.hasPrefix(state + " /") ? String(line.dropFirst(state.count + 1)) : nil
   }

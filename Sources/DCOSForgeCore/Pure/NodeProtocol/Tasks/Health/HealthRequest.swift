@@ -2,7 +2,6 @@ package import ForgeModel
 
 /// The parameters of a health check of one node and its DC/OS components.
 package struct HealthRequest: Hashable, Sendable {
-  /// Another node, and the TCP ports to probe there.
   package struct Target: Hashable, Sendable {
     package var address: IPv4Address
     package var ports: [Int]

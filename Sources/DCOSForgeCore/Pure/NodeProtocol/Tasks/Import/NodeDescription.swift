@@ -58,7 +58,6 @@ package struct NodeDescription: Hashable, Sendable {
     active = ActiveConfiguration(report) ?? ActiveConfiguration()
   }
 
-  /// Returns the output that a node would print for these values.
   package static func text(
     _ about: Record, _ installation: InstallationRecord, _ active: ActiveConfiguration
   ) -> String {

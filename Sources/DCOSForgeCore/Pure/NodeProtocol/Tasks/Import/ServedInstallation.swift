@@ -56,7 +56,6 @@ package struct ServedInstallation: Hashable, Sendable {
     installer = sum
   }
 
-  /// Returns the output that a master would print, given the served and active configuration IDs.
   package static func text(_ installer: FetchedInstaller, served: String, active: String) -> String
   {
     NodeReport.line(FetchedInstaller.kind, installer)

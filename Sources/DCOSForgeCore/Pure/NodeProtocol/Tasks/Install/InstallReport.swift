@@ -4,7 +4,6 @@ package import ForgeModel
 package struct InstallReport: Hashable, Sendable {
   /// Whether the run installed DC/OS or waited for an installation in progress.
   package var changed: Bool
-  /// A line for the run's journal.
   package var summary: String
 
   package struct Record: Codable, Hashable, Sendable {
@@ -41,8 +40,8 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// Parses the output of ``NodeTask/install(_:)``, and throws unless setup finished for the role.
-  /// The error is `retry` if the installation can resume, and `final` if the node must be reimaged.
+  /// Throws unless setup finished for the role. The error is `retry` if the installation can
+  /// resume, and `final` if the node must be reimaged.
   package init(
     _ result: CommandResult, for installation: Installation, on node: NodeName
   ) throws(ForgeError) {
@@ -64,7 +63,6 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the output that a node would print. `record` is nil if the download failed.
   package static func text(
     _ record: Record? = nil, installer: FetchedInstaller? = nil
   ) -> String {
@@ -110,8 +108,7 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// Returns the end of the installer's output and of the journal, where DC/OS's setup reports its
-  /// errors.
+  /// Returns the end of the installer's output and of the journal, which has DC/OS's setup errors.
   private static func evidence(_ record: Record) -> String {
     [ReportText.tail(record.log, lines: 4), ReportText.tail(record.journal, lines: 8)]
       .filter { !$0.isEmpty }.joined(separator: "\n")

@@ -13,7 +13,6 @@ extension NodeScript {
 }
 
 extension Installation {
-  /// The variables that `preflight.sh` and `install.sh` read.
   var variables: [(name: String, value: NodeScript.Value)] {
     [
       ("role", .text(role.installerArgument ?? "")), ("url", .text(bootstrapURL)),

@@ -41,7 +41,6 @@ package struct LogReport: Sendable {
   private var isLastLineUnreadable = false
   /// Whether the log exceeded the byte limit, so that the oldest lines are missing.
   package private(set) var isTruncated = false
-  /// Whether the script ran to its end.
   package private(set) var isComplete = false
 
   /// The length in bytes above which a line is skipped.
@@ -57,7 +56,6 @@ package struct LogReport: Sendable {
     self.container = container ?? ""
   }
 
-  /// Parses a node's complete output, and returns the entries oldest first.
   package static func entries(
     in output: String, of node: NodeName, container: String? = nil
   ) -> (entries: [LogEntry], reading: LogReport) {
@@ -72,8 +70,7 @@ package struct LogReport: Sendable {
     return LogEntry.merged([Array(journal), found.filter { $0.unit == container }])
   }
 
-  /// Returns the output that a node would print for this journal and an empty container log. Pass
-  /// nil for a source that was not requested.
+  /// Returns the output that a node would print. Pass nil for a source that was not requested.
   package static func text(now: Int64, journal: [LogEntry]?, containerStatus: Int?) -> String {
     let encoder = JSONEncoder()
     encoder.outputFormatting = .sortedKeys

@@ -1,7 +1,6 @@
 /// A request to read a node's systemd journals, one container's log, or both.
 package struct LogRequest: Hashable, Sendable {
   package enum Start: Hashable, Sendable {
-    /// A number of seconds before the node's current time.
     case secondsAgo(Int64)
     /// A time in seconds since 1970.
     case epoch(Int64)
@@ -15,7 +14,6 @@ package struct LogRequest: Hashable, Sendable {
   /// The time to start at, or nil for the oldest entry.
   package var start: Start?
   package var isThisBootOnly = false
-  /// Whether to omit systemd's own messages about the units.
   package var omitsSystemd = false
   /// The position to resume after: a journal cursor or a container log's timestamp.
   package var cursor: String?

@@ -1,11 +1,9 @@
 import FoundationEssentials
 
 extension LogRequest.Start {
-  /// Parses a time in the formats of `journalctl --since`. The text is never sent to a node.
-  ///
-  /// A duration such as `10m`, `2h30m` or `1 day ago` counts back from the present. A point in time
-  /// is in UTC, and may be a date, a date with a time, ISO 8601, a time of day, `@` followed by
-  /// seconds, `today` or `yesterday`. `now` is in seconds since 1970.
+  /// Parses a time as `journalctl --since` does, but in UTC. It may be a duration such as `2h30m`
+  /// or `1 day ago`, a date, a time of day, both, ISO 8601, `@SECONDS`, `today` or `yesterday`. The
+  /// text is never sent to a node. `now` is in seconds since 1970.
   package init?(_ text: String, now: Int64) {
     let text = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     let midnight = now - now % 86400

@@ -42,7 +42,6 @@ package struct AttributeRecord: Codable, Hashable, Sendable {
   package init() {}
 }
 
-/// A request for one phase of changing an agent's attributes.
 package struct AttributeRequest: Hashable, Sendable {
   package enum Part: String, Sendable {
     /// The recording of a pending change. It starts an agent that an interrupted change stopped.

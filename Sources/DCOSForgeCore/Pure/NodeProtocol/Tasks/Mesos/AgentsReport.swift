@@ -71,7 +71,6 @@ package struct AgentsReport: Hashable, Sendable {
 
   /// An agent's progress in joining the cluster, with a description of what was observed.
   package enum Standing: Hashable, Sendable {
-    /// The state of an agent that the leader lists as active and with resources.
     case joined(String)
     case notYet(String)
   }
@@ -142,7 +141,6 @@ package struct AgentsReport: Hashable, Sendable {
     var awaited: [Awaited]?
   }
 
-  /// The kinds of the records with the responses to `GET_MASTER` and for the list of agents.
   private static let master = "master"
   private static let slaves = "slaves"
 
@@ -202,7 +200,6 @@ package struct AgentsReport: Hashable, Sendable {
     awaited = answer.awaited?.compactMap(\.hostname) ?? []
   }
 
-  /// Returns the output that a master would print for these responses of the leader.
   package static func text(master proof: HTTPResult, slaves list: HTTPResult) -> String {
     NodeReport.line(master, proof) + NodeReport.line(slaves, list) + NodeReport.end
   }
@@ -212,15 +209,13 @@ package struct AgentsReport: Hashable, Sendable {
     byHost[address.description, default: []]
   }
 
-  /// Returns the ID of the agent at an address, or nil if the ID is missing, malformed or
-  /// ambiguous.
+  /// Returns the agent's ID, or nil if it is missing, malformed or ambiguous.
   package func id(at address: IPv4Address) -> String? {
     let listed = agents(at: address)
     let ids = listed.filter { $0.isActive || listed.count == 1 }.map(\.id)
     return ids.count == 1 ? ids.first(where: VMMetadata.isAgentID) : nil
   }
 
-  /// Returns the addresses of active agents that are neither in the cluster file nor in `leaving`.
   package func unlisted(in spec: ClusterSpec, leaving: Set<IPv4Address> = []) -> [String] {
     let known = Set((spec.nodes.map(\.address) + leaving).map(\.description))
     return Set(readable.filter(\.isActive).map(\.hostname)).subtracting(known).sorted()

@@ -1,7 +1,6 @@
 /// The metrics that dcosforge uses from a Mesos master's or agent's `/metrics/snapshot`.
 package struct MesosMetrics {
-  /// The metric names that a node reports. The rest are filtered out because a leader has about 60
-  /// more metrics for each framework.
+  /// The only metrics that a node reports, because a leader has about 60 more for each framework.
   private enum Name: String, CaseIterable {
     case elected = "master/elected"
     case activeAgents = "master/slaves_active"
@@ -46,7 +45,6 @@ package struct MesosMetrics {
   /// The number of agents that the leader lists as deactivated or disconnected.
   package var inactiveAgents: Int { self[.inactiveAgents].flatMap(Int.init(exactly:)) ?? 0 }
 
-  /// The number of active and inactive agents that the leader lists.
   package var agents: Int? {
     self[.activeAgents].flatMap { Int(exactly: $0 + (self[.inactiveAgents] ?? 0)) }
   }

@@ -11,7 +11,6 @@ package enum MesosRepair: Hashable, Sendable {
   case packLog
   /// The replacement of a master's empty replica with the copy at ``archivePath``.
   case installLog
-  /// The deletion of the archive at ``archivePath``.
   case discardLog
   /// A read-only listing of the ``SystemVolumes``. `mounts` has the data disks' mount points.
   case listVolumes(mounts: [String])

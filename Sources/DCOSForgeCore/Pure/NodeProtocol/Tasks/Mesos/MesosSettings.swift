@@ -16,8 +16,7 @@ package struct MesosSettings: Hashable, Sendable {
     package var calls: [OperatorCall]
   }
 
-  /// Parses the responses to `GET_QUOTA`, `GET_WEIGHTS` and `GET_MAINTENANCE_SCHEDULE`, and returns
-  /// nil if none of them is valid.
+  /// Parses the responses to `GET_QUOTA`, `GET_WEIGHTS` and `GET_MAINTENANCE_SCHEDULE`.
   package init?(quota: [UInt8]?, weights: [UInt8]?, maintenance: [UInt8]?) {
     let status = Self.result(of: "get_quota", in: quota)?["status"]
     let weights = Self.result(of: "get_weights", in: weights)
@@ -29,7 +28,6 @@ package struct MesosSettings: Hashable, Sendable {
     windows = schedule?["windows"]?.items ?? []
   }
 
-  /// Parses the response to ``ClusterQuery/settings``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Mesos"
     let report = try NodeReport(result, of: action, on: node.name.description)
@@ -79,8 +77,7 @@ package struct MesosSettings: Hashable, Sendable {
     ]
   }
 
-  /// Returns the calls that set a role's quota. They use `force`, because the agents that the quota
-  /// relies on may not have registered yet.
+  /// Uses `force`, because the agents that the quota relies on may not have registered yet.
   private func calls(setting quota: JSONValue, of role: String, replacing: Bool) -> [OperatorCall] {
     guard !hasQuotaConfigs else {
       return [

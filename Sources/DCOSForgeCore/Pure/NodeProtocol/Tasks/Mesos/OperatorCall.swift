@@ -54,7 +54,6 @@ package enum OperatorCall: Hashable, Sendable {
       [(Self.record, "http://\(address):5050/master/api/v1", body)], PackageResources.call_mesos_sh)
   }
 
-  /// Returns the output that a master would print for this response.
   package static func text(_ answer: HTTPResult) -> String {
     NodeReport.line(record, answer) + NodeReport.end
   }

@@ -16,7 +16,6 @@ package struct ResidentInstance: Hashable, Sendable {
   /// 1.7 never do, but report `TASK_STAGING` (`TaskConversion.scala`).
   package var hasEnded = false
 
-  /// The instance's path in Marathon's API, if it belongs to a pod.
   fileprivate var podPath: String { "/v2/pods\(owner)::instances/\(id)" }
 
   /// The shell command that makes Marathon forget the instance and its volumes. The command for a
@@ -75,7 +74,6 @@ package struct ResidentsReport: Hashable, Sendable {
 
   package var instances: [ResidentInstance]
 
-  /// Parses the output of ``NodeTask/releaseInstances(_:at:)``.
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let name = node.name.description
@@ -108,7 +106,6 @@ package struct ResidentsReport: Hashable, Sendable {
     instances.sort { $0.id < $1.id }
   }
 
-  /// Returns the output that a master would print for these responses of Marathon.
   package static func text(tasks: HTTPResult, pods: HTTPResult) -> String {
     NodeReport.line("tasks", tasks) + NodeReport.line("pods", pods) + NodeReport.end
   }

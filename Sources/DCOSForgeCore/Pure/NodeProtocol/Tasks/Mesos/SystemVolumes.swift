@@ -14,7 +14,6 @@ package struct SystemVolumes: Hashable, Sendable {
     ids = report.records("volume", as: Record.self).map { $0.id.shortened(to: 255).escaped }
   }
 
-  /// The output that a node would print for these volumes.
   package var text: String {
     ids.map { NodeReport.line("volume", Record(id: $0)) }.joined() + NodeReport.end
   }

@@ -6,8 +6,7 @@ import ForgeSupport
 package struct ComparedPackage: Sendable {
   package let id: PackageID
   let info: PackageListing.Info
-  /// The paths not to copy. The node wrote them after the installation, so they may hold the
-  /// cluster's data.
+  /// The paths not to copy, which were written after the installation and may hold cluster data.
   private var excluded: [String] = []
   /// The total size of the copied files, in bytes.
   package private(set) var size: Int64 = 0
@@ -71,8 +70,7 @@ package struct ComparedPackage: Sendable {
       || parts.contains { ["__pycache__", "log", "logs"].contains($0) || $0.hasSuffix("_temp") }
   }
 
-  /// The request for a tar archive without the excluded paths. Its size limit allows 16 KiB per
-  /// entry for tar's headers and long names.
+  /// The request for a tar archive, whose limit allows 16 KiB per entry for headers and long names.
   package var archive: PackageRequest {
     .archive(id, excluding: excluded, limit: Int(size) + (entryCount + 64) << 14)
   }

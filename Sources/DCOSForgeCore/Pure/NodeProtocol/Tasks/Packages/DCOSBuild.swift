@@ -25,7 +25,7 @@ package struct DCOSBuild: Hashable, Sendable {
   /// The packages, in the installer's order.
   package let packages: [PackageID]
 
-  /// Parses the output of ``PackageRequest/build``. It refuses a node in the middle of an upgrade.
+  /// Throws if the node is in the middle of an upgrade.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "reading the DC/OS build"
     let name = node.description
@@ -59,7 +59,6 @@ package struct DCOSBuild: Hashable, Sendable {
     packages = ids.filter { !Self.generated.contains($0.name) }
   }
 
-  /// Returns the output that a node with this version and these packages would print.
   package static func text(release: String, packages: [String]) -> String {
     let about = #"{"version": "\#(release)", "dcos-image-commit": "c0", "bootstrap-id": "b0"}"#
     let list = packages.map { #"\"\#($0)\""# }.joined(separator: ", ")
@@ -70,7 +69,6 @@ package struct DCOSBuild: Hashable, Sendable {
 }
 
 extension ForgeError {
-  /// Returns the refusal to recover an installer that could be of either DC/OS version.
   package static func unfinishedUpgrade(_ observed: String, on subject: String) -> ForgeError {
     ForgeError(
       .refused, "an upgrade is unfinished", on: subject, observed: observed,

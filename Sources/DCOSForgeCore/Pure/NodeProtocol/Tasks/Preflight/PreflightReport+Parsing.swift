@@ -21,7 +21,6 @@ extension PreflightReport {
     return findings.map { $0.withFix(for: installation) }
   }
 
-  /// Returns a finding if the run timed out, exited early, or failed without a failed check.
   private static func ending(
     _ run: RunRecord, _ findings: [PreflightFinding]
   ) -> [PreflightFinding] {
@@ -69,8 +68,7 @@ extension PreflightReport {
       fix: diedOnDocker(run) ? PreflightFinding.startDocker : "")
   }
 
-  /// Returns whether the preflight died because Docker is not running, which leaves
-  /// `docker_version` unset in later DC/OS versions.
+  /// Detects a stopped Docker, which leaves `docker_version` unset in later DC/OS versions.
   private static func diedOnDocker(_ run: RunRecord) -> Bool {
     run.error.contains("docker_version: unbound variable")
   }
@@ -109,9 +107,10 @@ extension PreflightFinding {
   static let installedAlready = "DC/OS is already installed"
   static let wipe =
     "wipe the node: DC/OS has no uninstaller, and old state breaks a new installation"
-  static let avoidNetworkManager =
+  static var avoidNetworkManager: String {
     "use another DC/OS version, or nodes without NetworkManager: see "
-    + "\(dcosforge: "explain net-network-manager")"
+      + "\(dcosforge: "explain net-network-manager")"
+  }
   static let startDocker =
     "start Docker (`systemctl start docker`) and see `journalctl -u docker` if it does not stay up"
 

@@ -1,7 +1,6 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// The result of one preflight check.
 package struct PreflightFinding: Hashable, Sendable {
   package enum State: String, Sendable {
     case passed
@@ -14,7 +13,6 @@ package struct PreflightFinding: Hashable, Sendable {
   /// The check's name, such as `port 53 (dcos-net)` or `docker is installed and in PATH`.
   package var check: String
   package var state: State
-  /// The value that the check found.
   package var detail: String
   /// The way to fix the problem, or empty if none is needed or known.
   package var fix: String
@@ -82,10 +80,9 @@ package struct PreflightReport: Hashable, Sendable {
     }
   }
 
-  /// The kind of the record about the DC/OS installation.
   private static let installation = "installation"
 
-  /// Parses the output of ``NodeTask/preflight(_:)``. Failed checks are not thrown but listed.
+  /// Lists failed checks in ``findings``, instead of throwing them.
   package init(
     _ result: CommandResult, for installation: Installation, on node: NodeName
   ) throws(ForgeError) {

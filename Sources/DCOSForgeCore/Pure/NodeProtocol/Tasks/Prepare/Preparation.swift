@@ -7,7 +7,6 @@ package struct Preparation: Hashable, Sendable {
   /// The DC/OS version, which adds net-tools for 1.12 and `nogroup` before 1.11.12, for example.
   package var version: DCOSVersion
   package var packages: PackageSpec
-  /// The proxy for yum and Docker.
   package var proxy: ProxySpec?
   /// Additional CA certificates to trust, concatenated in PEM format.
   package var certificates = ""

@@ -2,7 +2,6 @@ package import ForgeModel
 
 /// The prerequisites that ``NodeTask/prepare(_:)`` checked and fixed.
 package struct PrepareReport: Hashable, Sendable {
-  /// The prerequisites, in the order in which they were checked.
   package var items: [PrerequisiteRecord]
 
   package init(items: [PrerequisiteRecord]) {
@@ -15,13 +14,11 @@ package struct PrepareReport: Hashable, Sendable {
       .records(PrerequisiteRecord.kind)
   }
 
-  /// Returns the output that a node would print for these prerequisites.
   package static func text(_ items: [PrerequisiteRecord]) -> String {
     items.map { NodeReport.line(PrerequisiteRecord.kind, $0) }.joined() + NodeReport.end
   }
 
-  /// Returns an error for unmet prerequisites. A yum failure is retryable, as a mirror may be at
-  /// fault.
+  /// Returns an error for unmet prerequisites. A yum failure is retryable, as mirrors can fail.
   package func failure(on node: NodeName, packages: PackageSpec? = nil) -> ForgeError? {
     let bad = items.filter(\.needsFix)
     guard let first = bad.first else { return nil }

@@ -35,7 +35,6 @@ extension Preparation {
 }
 
 extension ProxySpec {
-  /// Returns the variables for `proxy.sh` and `site.sh`.
   static func variables(_ proxy: ProxySpec?) -> [(name: String, value: NodeScript.Value)] {
     [
       ("proxy_url", .text(proxy?.url ?? "")),
@@ -68,7 +67,6 @@ extension PackageSpec {
 }
 
 extension PackageSpec.Repository {
-  /// The content of the `.repo` file, without a trailing newline.
   var text: String {
     var lines = [
       "[dcosforge-\(id)]", "name=\(id) (written by dcosforge)", "baseurl=\(baseURL)", "enabled=1",

@@ -1,9 +1,8 @@
 import ForgeDCOS
 import ForgeModel
 
-/// What a node must have before DC/OS is installed. The list follows DC/OS's system requirements
-/// (1.11 to 2.2), the installer's preflight, and the needs of a manual installation on CentOS 7.
-/// `lib/checks.sh` implements the checks under the same item names.
+/// The prerequisites of DC/OS, from its system requirements (1.11 to 2.2), its preflight, and a
+/// manual installation on CentOS 7. `lib/checks.sh` implements the checks under the same names.
 package enum Prerequisites {
   /// A package, and a command whose presence makes the package unnecessary.
   struct Package: Hashable, Sendable {

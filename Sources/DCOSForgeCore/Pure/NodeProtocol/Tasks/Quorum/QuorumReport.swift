@@ -36,7 +36,6 @@ package enum ZooKeeperResponse: Hashable, Sendable {
     }
   }
 
-  /// The result of querying one server.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "zookeeper"
 
@@ -154,7 +153,6 @@ package struct QuorumReport: Hashable, Sendable {
   /// Whether the master's ZooKeeper last joined a leader at least 30 seconds ago.
   package var isSettled = false
 
-  /// The master from which ZooKeeper and Exhibitor were queried.
   package struct ObserverRecord: Codable, Hashable, Sendable {
     static let kind = "observer"
 

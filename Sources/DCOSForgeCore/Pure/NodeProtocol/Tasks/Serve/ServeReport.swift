@@ -27,7 +27,7 @@ package struct ServeReport: Hashable, Sendable {
 
   package var changed: Bool { reason != nil }
 
-  /// Parses the output of ``NodeTask/serve(_:)``, and throws unless `dcos_install.sh` is served.
+  /// Throws unless `dcos_install.sh` is served.
   package init(_ result: CommandResult, _ serving: NginxSettings, on node: NodeName)
     throws(ForgeError)
   {
@@ -48,7 +48,6 @@ package struct ServeReport: Hashable, Sendable {
     installer = sum
   }
 
-  /// Returns the output that the bootstrap node would print for this result.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

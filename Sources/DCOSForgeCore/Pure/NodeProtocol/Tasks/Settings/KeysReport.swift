@@ -21,7 +21,6 @@ package struct KeysReport: Codable, Hashable, Sendable {
     self = try NodeReport(result, of: action, on: name).record(Self.kind, of: action, on: name)
   }
 
-  /// The output that a node would print for this report.
   package var text: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }
 

@@ -24,7 +24,6 @@ package struct ResolversReport: Codable, Hashable, Sendable {
     Array(text.split { " ;\"".contains($0) }.compactMap { IPv4Address(String($0)) }.prefix(3))
   }
 
-  /// The output that a node would print for this report.
   package var output: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }
 

@@ -11,7 +11,6 @@ extension NodeScript {
 }
 
 extension TimeSettings {
-  /// The variables for `time.sh`.
   var variables: [(name: String, value: NodeScript.Value)] {
     [
       ("time_servers", .list(servers)),
@@ -50,7 +49,6 @@ package struct TimeReport: Hashable, Sendable {
     changed = record.state == .fixed
   }
 
-  /// Returns the output that a node would print for `record`.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

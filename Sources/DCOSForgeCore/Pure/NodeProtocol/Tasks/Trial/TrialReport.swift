@@ -9,8 +9,7 @@ package struct TrialReport: Sendable {
     package var lastTaskFailure: Status?
     var labels: [String: String]?
 
-    /// The run that created the app, or nil for a user's app and for an ID that is not safe in a
-    /// URL.
+    /// The run that created the app, or nil for a user's app or an ID that is unsafe in a URL.
     package var run: String? {
       let isPlain = VMMetadata.isAgentID(String(id.dropFirst()))
       return isPlain && id.hasPrefix(TrialRequest.prefix) ? labels?[TrialRequest.label] : nil
@@ -77,7 +76,6 @@ package struct TrialResult: Hashable, Sendable {
 
   package var node: NodeName
   package var outcome: Outcome
-  /// The reason why the trial did not pass.
   package var reason: String
 
   package init(_ node: NodeName, _ outcome: Outcome, _ reason: String = "") {
@@ -86,7 +84,6 @@ package struct TrialResult: Hashable, Sendable {
     self.reason = reason
   }
 
-  /// The remedies for a failed trial.
   package var next: [Remedy] {
     [
       .external(

@@ -6,9 +6,9 @@ package struct TrialRequest: Hashable, Sendable {
   package enum Part: Hashable, Sendable {
     /// A check whether the restore of a backup is pending, which launches nothing.
     case check
-    /// The launch of one app for each app ID and agent host name, followed by a listing. If agents
-    /// have persistent volumes (`hasVolumes`) and Marathon has no apps, the master refuses, because
-    /// the restore of a backup may be pending.
+    /// The launch of an app for each app ID and agent host name, followed by a listing. It is
+    /// refused if agents have persistent volumes but Marathon has no apps, as a restore may be
+    /// pending.
     case launch([String: String], hasVolumes: Bool)
     /// The deletion of the apps with these IDs, followed by a listing.
     case delete([String])

@@ -46,9 +46,8 @@ extension AgentsReport.Answer.Slave {
 }
 
 extension ReservedResource {
-  /// Returns whether a reservation for this role is closed to the trial's task. Marathon keeps its
-  /// own reservations for the apps with persistent volumes that they were made for
-  /// (`ResourceMatcher.scala`).
+  /// Returns whether the reservation is closed to the trial. Marathon keeps its own reservations
+  /// for the apps with persistent volumes that they were made for (`ResourceMatcher.scala`).
   fileprivate func excludesTrial(_ role: String) -> Bool {
     role != TrialRequest.role
       || reservations?.last?.labels?.labels?.contains { $0.key == "marathon_task_id" } == true

@@ -3,7 +3,6 @@ package import ForgeModel
 /// The result of fetching or switching the packages of a DC/OS upgrade on a node.
 package struct UpgradeReport: Hashable, Sendable {
   package var changed: Bool
-  /// The text for the step's line in the run's output.
   package var summary: String
   /// The DC/OS version that is active afterward.
   package var release = ""
@@ -13,13 +12,9 @@ package struct UpgradeReport: Hashable, Sendable {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "upgrade"
 
-    /// One of `current`, `present`, `fetched`, `upgraded`, `no-room`, `network-manager`,
-    /// `other-release`, `failed` and `torn`.
-    ///
-    /// `current` means that the node is already upgraded, `present` that the packages were already
-    /// fetched, `network-manager` that NetworkManager would keep dcos-net from starting,
-    /// `other-release` that no upgrade script exists for the node's version, and `torn` that the
-    /// upgrade was killed.
+    /// One of `current` (already upgraded), `present` (already fetched), `fetched`, `upgraded`,
+    /// `no-room`, `network-manager` (it would keep dcos-net from starting), `other-release` (no
+    /// script exists for the node's version), `failed` and `torn` (the upgrade was killed).
     package var state: String
     /// The upgrade command's exit status, or nil if it did not run or did not finish.
     package var status: Int?
@@ -36,8 +31,7 @@ package struct UpgradeReport: Hashable, Sendable {
     }
   }
 
-  /// Parses the output of ``NodeTask/fetchPackages(_:)`` or ``NodeTask/upgrade(_:)``, and throws
-  /// unless the packages were fetched or activated.
+  /// Throws unless the packages were fetched or activated.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "upgrading DC/OS"
     let name = node.description
@@ -115,12 +109,10 @@ package struct UpgradeReport: Hashable, Sendable {
         disposition: .retry, code: .installationNotServed)
   }
 
-  /// Returns a node's output after a failed or corrupt download of `dcos_node_upgrade.sh`.
   package static func text(installer: FetchedInstaller) -> String {
     NodeReport.line(FetchedInstaller.kind, installer) + NodeReport.end
   }
 
-  /// Returns the output that a node would print for `record`.
   package static func text(_ record: Record) -> String {
     NodeReport.line(Record.kind, record) + NodeReport.end
   }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# Downloads and unpacks DC/OS into the stage. It runs nothing of DC/OS, so dcos_install.sh needs no
-# checksum here: install.sh compares the stage with the verified one. Parameters: url.
+# Downloads and unpacks DC/OS into the stage. dcos_install.sh is only read, so it needs no checksum
+# here: install.sh later compares the stage with a verified dcos_install.sh. Parameters: url.
 
 # In memory: dcos_install.sh holds configuration, which must not stay in a layer's free blocks.
 make_work_folder

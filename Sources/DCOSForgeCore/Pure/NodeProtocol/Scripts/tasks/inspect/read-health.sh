@@ -127,7 +127,7 @@ keep_fields() {
 # costs more than a request. Mesos gets its own, since a busy leader would delay the others.
 start_probes() {
   local index name seconds=$((limit < 6 ? 2 : limit / 3)) urls=()
-  # The installer is a static file, and worth only a warning: one short try.
+  # The bootstrap node's only probe fetches the installer. A failure is a warning, so try once.
   ((member)) || seconds=5 alone[0]=1
   for index in "${!probe_names[@]}"; do
     name=${probe_names[index]}

@@ -1,7 +1,6 @@
-/// A validator that follows a bbolt database's page tree from the meta page to every leaf. A
-/// matching checksum is not enough, because etcd hashes a snapshot as it sends it, even if the
-/// database is damaged. The format follows `page.go` and `meta.validate` in `db.go` of
-/// etcd-io/bbolt.
+/// A validator of a bbolt database's page tree (`page.go` and `meta.validate` in `db.go` of
+/// etcd-io/bbolt). A checksum is not enough, because etcd hashes a snapshot as it sends it, even if
+/// the database is damaged.
 struct BoltPages {
   /// The page size of x86-64, the only architecture that DC/OS supports.
   private static let pageSize = 4096

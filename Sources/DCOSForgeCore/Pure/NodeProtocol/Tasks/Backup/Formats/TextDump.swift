@@ -8,7 +8,6 @@ package struct TextDump {
   private let closing: UInt8
   private var head: [UInt8] = []
   private var last: UInt8 = 0
-  /// The number of open JSON objects.
   private var depth = 0
   private var isQuoted = false
   private var isEscaped = false

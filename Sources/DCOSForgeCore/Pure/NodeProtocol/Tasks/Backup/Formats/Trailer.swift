@@ -13,7 +13,6 @@ struct Trailer {
   }
 }
 
-/// The result of validating a database file in a backup.
 package enum FileIntegrity: Hashable, Sendable {
   case intact
   /// A database that would fail to load, with the reason.

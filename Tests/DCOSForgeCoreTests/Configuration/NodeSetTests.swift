@@ -25,7 +25,7 @@ import Testing
     }
     #expect(try names("lxzk02.dc1.example.com") == ["lxzk02"])
     #expect(try names("lxb00[1-2].dc1.example.com") == ["lxb001", "lxb002"])
-    #expect(throws: ForgeError.self) { try names("lxzk02.dcos-gsi.internal") }
+    expectError(.configuration, "not in the cluster file") { try names("lxzk02.dcos-gsi.internal") }
   }
 
   @Test(arguments: [
@@ -44,47 +44,5 @@ import Testing
   func errorForAMalformedNodeRangeSuggestsTheCorrectSpelling(_ text: String, _ right: String) {
     let fault = #expect(throws: NodeSet.Fault.self) { try NodeSet(text) }
     #expect(fault?.reason.hasSuffix(": use \(right)") == true)
-  }
-}
-
-@Suite(.limited(.cpu)) struct DurationSyntaxTests {
-  @Test(arguments: [("90s", 90), ("10m", 600), ("1h30m", 5400), ("2h5s", 7205), ("0s", 0)])
-  func parserSumsHoursMinutesAndSeconds(_ text: String, _ seconds: Int) {
-    #expect(Duration(text) == .seconds(seconds))
-  }
-
-  @Test(arguments: [("1m30s", 90), ("1h30m", 5400), ("0s", 0), ("48h", 172_800)])
-  func durationIsFormattedInClusterFileSyntax(_ text: String, _ seconds: Int) {
-    #expect(Duration.seconds(seconds).fileForm == text)
-  }
-
-  @Test(arguments: [
-    "", "10", "m", "1m1m", "1s1m", "1.5h", "-1s", " 1s", "1d", "1H", "99999999h", "١s", "1h5",
-  ])
-  func parserRejectsMalformedDurations(_ text: String) {
-    #expect(Duration(text) == nil)
-  }
-}
-
-@Suite(.limited(.cpu)) struct NearestNameTests {
-  @Test func editDistanceIsSymmetricAndCountsTranspositionAsOneEdit() {
-    let cases = [
-      ("", "", 0), ("abc", "", 3), ("abc", "abc", 0), ("abc", "acb", 1), ("abc", "abcd", 1),
-      ("abc", "axc", 1), ("kitten", "sitting", 3),
-    ]
-    for (one, other, distance) in cases {
-      #expect(editDistance(Array(one.utf8), Array(other.utf8)) == distance)
-      #expect(editDistance(Array(other.utf8), Array(one.utf8)) == distance)
-    }
-  }
-
-  @Test func nearestSuggestsOnlySimilarNames() {
-    let known = ["names", "role", "address", "mac", "authorized_keys"]
-    #expect(nearest(to: "adress", among: known) == "address")
-    #expect(nearest(to: "AuthorizedKeys", among: known) == "authorized_keys")
-    #expect(nearest(to: "name", among: known) == "names")
-    #expect(nearest(to: "ip", among: known) == nil)
-    #expect(nearest(to: String(repeating: "a", count: 1 << 20), among: known) == nil)
-    #expect(nearest(to: "x", among: []) == nil)
   }
 }
