@@ -65,7 +65,8 @@ struct StartStep: Step {
   /// Adds the remedy of discarding the saved state to any unrecognized hypervisor error, because
   /// QEMU has many messages for a state that it cannot load.
   private func advisingDiscard(after error: ForgeError) -> ForgeError {
-    guard error.category == .hypervisor, error.disposition != .retry, error.next.isEmpty,
+    guard error.category == .hypervisor, error.disposition != .retry,
+      !error.needs(.startHypervisor), !error.needs(.freeSpace),
       KnownFaults.of(error) == nil
     else { return error }
     return ForgeError(
