@@ -140,12 +140,8 @@ package struct StepRunner: Sendable {
       .preparedLayer(let name, let isStaged):
       PreparedLayerStep(node: try node(name), isStaged: isStaged, readyBuilders: readyBuilders)
     case .stop(let name, let mode): StopStep(node: try node(name), mode: mode)
-    case .createSnapshot(let name):
-      SnapshotStep(action: .create, name: name, losses: planned.losses)
-    case .revertSnapshot(let name):
-      SnapshotStep(action: .revert, name: name, losses: planned.losses)
-    case .deleteSnapshot(let name):
-      SnapshotStep(action: .delete, name: name, losses: planned.losses)
+    case .snapshot(let action, let name):
+      SnapshotStep(action: action, name: name, losses: planned.losses)
     case .deleteDisks(let host, let keptAgents):
       DeleteDisksStep(
         hypervisor: try hypervisor(host), disks: planned.erasedDisks, keptAgents: keptAgents)

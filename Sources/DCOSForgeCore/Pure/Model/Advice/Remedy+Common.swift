@@ -49,7 +49,7 @@ extension Remedy {
       .reimageMachine,
       "reinstall this existing machine's operating system and put its new host key in \(place); "
         + "then run \(dcosforge: isImported ? "adopt" : "adopt --identity FILE") and "
-          + "\(dcosforge: "up")",
+        + "\(dcosforge: "up")",
       erasing: "its system disk")
   }
 

@@ -16,9 +16,7 @@ package enum StepAction: Hashable, Sendable {
   case preparedLayer(NodeName, isStaged: Bool)
   case stop(NodeName, mode: StopMode)
   /// `name` is the snapshot's name in libvirt, not the operator's label.
-  case createSnapshot(name: String)
-  case revertSnapshot(name: String)
-  case deleteSnapshot(name: String)
+  case snapshot(SnapshotAction, name: String)
   /// `keptAgents` are the former agents whose disks are erased, and which are marked gone.
   case deleteDisks(on: String, keptAgents: [VMMetadata])
   /// With `keepsImage`, the pool stays with its base images and prepared layers.
@@ -110,9 +108,9 @@ package enum StepAction: Hashable, Sendable {
     case .layerBuilder(let node, _): StepID(.layerBuilder, node)
     case .preparedLayer(let node, _): StepID(.preparedLayer, node)
     case .stop(let node, _): StepID(.stop, node)
-    case .createSnapshot: StepID(.createSnapshot)
-    case .revertSnapshot: StepID(.revertSnapshot)
-    case .deleteSnapshot: StepID(.deleteSnapshot)
+    case .snapshot(.create, _): StepID(.createSnapshot)
+    case .snapshot(.revert, _): StepID(.revertSnapshot)
+    case .snapshot(.delete, _): StepID(.deleteSnapshot)
     case .deleteDisks(let host, _): StepID(.deleteDisks, on: host)
     case .destroy(let host, _): StepID(.destroy, on: host)
     case .machine(let node, _): StepID(.machine, node)

@@ -80,7 +80,7 @@ struct SnapshotPlanner {
   /// on the cluster's state.
   private func plan(creatingSnapshot name: String) -> Plan {
     let create = step(
-      .createSnapshot(name: name), reason: "all VMs are off; all are started afterwards")
+      .snapshot(.create, name: name), reason: "all VMs are off; all are started afterwards")
     return snapshotPlan(
       stops + [create],
       refusals: inventory.owned.compactMap { conflicts.usageRefusal(starting: $0) })
@@ -88,7 +88,7 @@ struct SnapshotPlanner {
 
   private func plan(restoringSnapshot name: String) -> Plan {
     let on = inventory.owned.filter(\.record.state.hasLiveMemoryState)
-    var revert = step(.revertSnapshot(name: name), reason: "all VMs are off")
+    var revert = step(.snapshot(.revert, name: name), reason: "all VMs are off")
     let starts = startAll(
       inventory.owned.filter { part(of: name, in: $0) != nil || !$0.metadata.mayRetire })
     revert.requires =
@@ -158,7 +158,7 @@ struct SnapshotPlanner {
   }
 
   private func plan(deletingSnapshot name: String, labeled label: String) -> Plan {
-    var delete = step(.deleteSnapshot(name: name), reason: "selected for deletion")
+    var delete = step(.snapshot(.delete, name: name), reason: "selected for deletion")
     delete.losses = [Loss(.erase, .snapshot(name), of: nil, "snapshot \(label)")]
     return Plan(ordering: [delete])
   }
