@@ -103,7 +103,7 @@ stage_overlay() {
   write_marker overlay
   edit_cluster_file 's/size: 1GiB/size: 2GiB/'
   expect 8 "its backing file does not grow" dcosforge up --yes
-  printed 'virsh blockcommit'
+  printed 'virsh -c .* blockcommit'
   expect 0 "the VM is saved" virsh managedsave $domain
   edit_cluster_file 's/size: 2GiB/size: 1GiB/; s/agent: \{memory: 768MiB/agent: {memory: 1GiB/'
   expect 0 "up resumes and resizes it" dcosforge up
