@@ -181,9 +181,9 @@ give_up() {
 
 quotes() { json "[doc['journal']]" <"$work/diagnosis" | grep -qF "$1"; }
 
-# named stopped|failing NODE UNIT...: repeats `diagnose` until it names one of the units (saved in
-# `culprit`) and stops advising to wait. Fails if any diagnosis advises something drastic.
-named() {
+# await_named stopped|failing NODE UNIT...: repeats `diagnose` until it names one of the units
+# (saved in `culprit`) and stops advising to wait. Fails if any diagnosis advises something drastic.
+await_named() {
   local end=$((SECONDS + ${LAB_NAME_SECONDS:-150}))
   while :; do
     read_diagnosis
@@ -216,8 +216,8 @@ start_as_advised() {
   run_advice "$first_command"
 }
 
-# cure NODE UNIT: removes the fault, and starts the unit if systemd does not restart it.
-cure() {
+# cure_unit NODE UNIT: removes the fault, and starts the unit if systemd does not restart it.
+cure_unit() {
   local command=true
   if [ "$2" = docker.service ]; then
     until_true 60 on "$1" systemctl -q is-failed "$2" >/dev/null 2>&1 ||
@@ -270,7 +270,7 @@ stopped() {
 }
 
 named_and_started() {
-  named stopped "$1" "$2"
+  await_named stopped "$1" "$2"
   start_as_advised "$1" "$2"
   ends_healthy "$1" "$2"
 }
@@ -295,8 +295,8 @@ failing() {
     on "$1" "rm /etc/systemd/system/$2.d/$drop_in && systemctl daemon-reload"
     return
   fi
-  named failing "$1" "$2"
-  cure "$1" "$2"
+  await_named failing "$1" "$2"
+  cure_unit "$1" "$2"
   ends_healthy "$1" "$2"
 }
 
@@ -306,8 +306,8 @@ failing_at_boot() {
   reboot_failing "$@"
   while [[ $left == *[a-z]* ]]; do
     # shellcheck disable=SC2086 # one word for each unit
-    named failing "$1" $left
-    cure "$1" "$culprit"
+    await_named failing "$1" $left
+    cure_unit "$1" "$culprit"
     left=${left/ $culprit / }
   done
   ends_healthy "$@"
@@ -382,7 +382,7 @@ each_unit_failing_at_boot() {
 repair_starts_nothing() {
   local unit=dcos-metronome.service
   stop_unit $master $unit
-  named stopped $master $unit
+  await_named stopped $master $unit
   dcosforge repair --auto --yes >"$work/out" 2>&1 || true
   on $master "! systemctl -q is-active $unit" || give_up "repair has started $unit"
   start_as_advised $master $unit
@@ -392,14 +392,14 @@ repair_starts_nothing() {
 timer_beside_stopped_agent() {
   local job=dcos-logrotate-master.service unit=dcos-mesos-slave.service
   make_fail $master $job
-  named failing $master $job
+  await_named failing $master $job
   stop_unit $agent $unit
-  named stopped $agent $unit
+  await_named stopped $agent $unit
   expect 10 "status" dcosforge status
   not_printed "by [^:]* on $master:.* on $agent"
   start_as_advised $agent $unit
-  named failing $master $job
-  cure $master $job
+  await_named failing $master $job
+  cure_unit $master $job
   ends_healthy $master $job
 }
 
@@ -407,7 +407,7 @@ torn_archive() {
   local unit=dcos-diagnostics-mesos-state.service archive=/var/log/mesos-state.tar.gz
   on $master ": >$archive; ! systemctl start $unit 2>/dev/null"
   error_of() { echo "$archive: unexpected end of file"; }
-  named failing $master $unit
+  await_named failing $master $unit
   on $master rm $archive
   run_advice "$(start_command $unit || echo false)"
   ends_healthy $master $unit
