@@ -1,4 +1,4 @@
-# Chooses how the lab runs its nodes: on KVM, as native nodes, or emulated. Sourced by `lab`.
+# Chooses how the lab runs its nodes: as native nodes, on KVM, or emulated. Sourced by `lab`.
 # shellcheck shell=bash
 
 # Prints the kind of nodes, which is fixed until `down`. Prints nothing before the first start.
@@ -43,13 +43,14 @@ describe_kind() {
   esac
 }
 
-# Sets `kinds` to those that the lab may choose from.
+# Sets `kinds` to those that the lab may choose from. Native nodes come before KVM, because they
+# need less than a third of the memory, and because the lab's scenarios are tested on them.
 read_allowed_kinds() {
   local kind
-  read -ra kinds <<<"${DCOSFORGE_LAB_NODES:-kvm native emulated}"
+  read -ra kinds <<<"${DCOSFORGE_LAB_NODES:-native kvm emulated}"
   for kind in "${kinds[@]}"; do
     [ -n "$(describe_kind "$kind")" ] ||
-      die "DCOSFORGE_LAB_NODES has '$kind': use kvm, native or emulated"
+      die "DCOSFORGE_LAB_NODES has '$kind': use native, kvm or emulated"
   done
   [[ ${kinds[-1]} != kvm || -c /dev/kvm ]] ||
     die 'DCOSFORGE_LAB_NODES asks for kvm, but there is no /dev/kvm: use native or emulated'
