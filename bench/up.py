@@ -246,7 +246,7 @@ def measure(options: argparse.Namespace) -> Iterator[tuple[str, str, Costs]]:
         raise SystemExit(f"--only takes {' or '.join(CASES)}")
     os.environ.setdefault("DCOSFORGE_LAB_NODES", "native")
     enter_lab(*releases)
-    kind = os.environ["DCOSFORGE_LAB_NODES"]
+    kind, size = os.environ["DCOSFORGE_LAB_NODES"], os.environ["DCOSFORGE_LAB_SIZE"]
     nodes = 1 + sum(int(os.environ[f"DCOSFORGE_LAB_{role}"]) for role in ("MASTERS", "AGENTS"))
     sides = [side for side in SIDES if (options.side or "") in side]
     count = 1 if options.side else options.rounds
@@ -272,5 +272,5 @@ def measure(options: argparse.Namespace) -> Iterator[tuple[str, str, Costs]]:
         if "dcosforge" in sides:
             parts.append(share_table(CASES[release], rounds))
             parts += [question_line(rounds)] if WIPE in CASES[release] else []
-        name = f"up-{release}" if kind == "native" else f"up-{release}-{kind}"
-        yield name, "\n\n".join(parts), costs
+        unusual = [word for word in (size, kind) if word not in ("seven", "native")]
+        yield "-".join(["up", release, *unusual]), "\n\n".join(parts), costs

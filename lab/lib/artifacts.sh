@@ -39,13 +39,17 @@ release_folder() {
   printf '%s/release-%s-%s-%s\n' "$LAB_CACHE" "$(release_variant)" "$(release_version)" \
     "$(hash_files "$LAB_SOURCE/release")"
 }
-# Prints the path of the lab's cluster file, or for the realistic release, of a copy with
-# Exhibitor's real timing.
+# Prints the path of the lab's cluster file, or of an edited copy. The realistic release gets
+# Exhibitor's real timing. The large cluster may overcommit memory, because native nodes use only a
+# part of theirs.
 release_cluster_file() {
-  local file=$LAB_SOURCE/dcosforge.yaml copy=$LAB_STATE/realistic.yaml partial
-  if [ "$(release_variant)" = realistic ]; then
+  local file=$LAB_SOURCE/dcosforge.yaml copy=$LAB_STATE/edited.yaml partial edits=()
+  [ "$(release_variant)" != realistic ] ||
+    edits+=(-e '/^ *kernel_arguments:/s/"$/ standin.real-timing"/')
+  [ "${DCOSFORGE_LAB_SIZE:-}" != large ] || edits+=(-e '/^hypervisor:/a\  allow_overcommit: true')
+  if ((${#edits[@]})); then
     partial=$copy.$BASHPID
-    sed '/^ *kernel_arguments:/s/"$/ standin.real-timing"/' "$file" >"$partial"
+    sed "${edits[@]}" "$file" >"$partial"
     mv -f "$partial" "$copy"
     file=$copy
   fi
