@@ -3,7 +3,7 @@
 # Then keys, resolvers, attributes and the image change. Needs the Git history.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-commit=a1ae0ba
+commit=dd7beaf
 # shellcheck source=lab/lib/released.sh
 source "$LAB_SOURCE/lib/released.sh"
 # shellcheck source=lab/lib/imported.sh
