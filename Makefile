@@ -81,6 +81,12 @@ build: ## build the executable (CONFIG=debug or release)
 install: $(DCOSFORGE) ## install the release build under PREFIX, with completions and man pages
 	DESTDIR=$(DESTDIR) packaging/install $(DCOSFORGE) $(PREFIX)
 
+.PHONY: uninstall
+uninstall: ## remove what `make install` has put under PREFIX; clusters and their state stay
+	cd "$(DESTDIR)$(PREFIX)" && rm -rf bin/dcosforge share/doc/dcosforge share/man/man1/dcosforge*.1.gz \
+		share/bash-completion/completions/dcosforge share/zsh/site-functions/_dcosforge \
+		share/fish/vendor_completions.d/dcosforge.fish
+
 .PHONY: package
 package: .build/release/dcosforge ## build a .deb and an archive in .build/packages
 	$(call install,$(PACKAGE_PACKAGES))
