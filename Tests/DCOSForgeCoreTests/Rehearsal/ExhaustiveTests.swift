@@ -1,3 +1,4 @@
+import Dispatch
 import FoundationEssentials
 import Testing
 
@@ -6,6 +7,7 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeReporting
+@testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeWorld
@@ -84,6 +86,18 @@ import Testing
     SimulationDriver(rehearsal, scenario, healthyCluster)
   }
 
+  /// Returns how the cluster fails to recover from the scenario, or nil if it recovers.
+  private static func failure(of scenario: Scenario) -> String? {
+    var driver = driver(scenario)
+    driver.shortRun()
+    let run = driver.simulationRun
+    let faults = "\(scenario.faults.faults.map(\.phrase)) \(scenario.interruption?.phrase ?? "")"
+    if let violation = run.violation { return "\(faults): \(violation)" }
+    let wipesAll = run.commandRuns.contains { $0.command.hasPrefix("wipe --all") }
+    guard wipesAll, scenario.interruption != nil else { return nil }
+    return "\(faults): an interruption has made `wipe --all` necessary"
+  }
+
   private func expectRecovery(
     _ set: String, _ scenarios: [Scenario], _ location: SourceLocation = #_sourceLocation
   ) {
@@ -92,18 +106,14 @@ import Testing
     // sampled faults at the same moments of the simulated command.
     let first = set.utf8.reduce(0) { $0 + Int($1) } % step
     let chosen = stride(from: first, to: scenarios.count, by: step).map { scenarios[$0] }
-    for scenario in chosen {
-      var driver = Self.driver(scenario)
-      driver.shortRun()
-      #expect(
-        driver.simulationRun.violation == nil,
-        "\(scenario.faults.faults.map(\.phrase)) \(scenario.interruption?.phrase ?? "")",
-        sourceLocation: location)
-      // An interruption alone must never make `wipe --all` necessary.
-      #expect(
-        scenario.interruption == nil
-          || !driver.simulationRun.commandRuns.contains { $0.command.hasPrefix("wipe --all") },
-        "\(scenario.interruption?.phrase ?? "")", sourceLocation: location)
+    // One set can have 10,000 scenarios, so a CPU for each set would leave the others idle.
+    let failures = Locked<[String]>([])
+    DispatchQueue.concurrentPerform(iterations: chosen.count) { index in
+      guard let failure = Self.failure(of: chosen[index]) else { return }
+      failures.withLock { $0.append(failure) }
+    }
+    for failure in failures.withLock({ $0 }) {
+      Issue.record("\(failure)", sourceLocation: location)
     }
     #expect(!chosen.isEmpty, sourceLocation: location)
     print("exhaustive: \(set): tried \(chosen.count) of \(scenarios.count)")
