@@ -6,6 +6,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
+@testable import ForgeRehearsal
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
@@ -161,6 +162,21 @@ import Testing
     #expect(try refusal("lxb002").observed == "it was replaced as half-installed")
     try bench.run(.undoWipe([Samples.name("lxb002")]), force: true).check()
     #expect(try bench.node("lxb002").disk == disk)
+  }
+
+  @Test(arguments: [false, true])
+  func wipeLeavesTheKeptDisksOfAHalfInstalledVM(afterUndefine: Bool) throws {
+    let name = Samples.name("lxb002")
+    let broken = try bench.node("lxb002").disk
+    bench.cluster.change { $0.machines[broken]?.dcos = .broken("leftovers") }
+    try bench.repair()
+    if afterUndefine { _ = bench.cluster.applyAccident(.undefined(name)) }
+    try bench.run(.rejoin("lxb002")).check()
+    let wanted = bench.wanted
+    let kept = try Simulation.run(on: bench.cluster) {
+      try await KeptDisks(wanted.spec, context: $0.context()).list().disks
+    }
+    #expect(kept.value.map(\.generation) == [1])
   }
 
   @Test func masterWhoseReplacementHasJoinedDoesNotReturnAloneAndBlocksNoOther() throws {

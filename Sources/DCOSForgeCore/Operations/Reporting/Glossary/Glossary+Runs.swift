@@ -9,7 +9,7 @@ extension Glossary {
     base-image: the base image in the pool, named by its SHA-256
     drain: an agent whose VM is about to be removed has stopped its tasks, from DC/OS 2.0 on
     quorum-guard: the remaining masters keep the quorum without the node
-    remove: a node's VM of an earlier generation is gone; its disks stay, unless the pool is too full
+    remove: a node's VM of an earlier generation is gone; its disks stay, unless the losses say so
     reimage: an agent's checkpoint is saved and its system disk erased; its data disks stay
     resume-agent: an agent runs again on the system disk that an interrupted reimage was to erase
     layer-builder: the VM that builds a layer has the prerequisites, before the packages are served

@@ -100,8 +100,10 @@ struct ErasurePlanner {
   /// spared, because they may contain the only good copy of the data.
   private func keptDisks(of nodeState: NodeState) -> [KeptDisk] {
     let disks = inventory.keptDisksByNode[nodeState.node.name, default: []]
-    if nodeState.vm == nil, !disks.contains(where: \.isLeftByWipe) { return disks }
-    return disks.filter { $0.isLeftByWipe || $0.generation == nodeState.vm?.metadata.generation }
+    // Without a VM, the newest disks are the node's own, unless a wipe has begun to replace them.
+    let newest = disks.contains(where: \.isLeftByWipe) ? nil : disks.map(\.generation).max()
+    let present = nodeState.vm?.metadata.generation ?? newest
+    return disks.filter { $0.isLeftByWipe || $0.generation == present }
   }
 }
 
