@@ -15,8 +15,8 @@ extension DomainXML {
   }
 
   /// Applies only the metadata and `parts` of `wanted` to a domain's XML. `data` has the paths of
-  /// the data volumes. Returns nil if the XML is invalid, has no free target for a new disk, or has
-  /// NUMA cells that would have to change.
+  /// the data volumes. Returns nil if the XML is invalid, has no free device name for a new disk,
+  /// or has NUMA cells that would have to change.
   package static func resized(
     _ xml: String, to wanted: DomainDefinition, parts: Set<MachinePart>, data: [String]
   ) -> String? {

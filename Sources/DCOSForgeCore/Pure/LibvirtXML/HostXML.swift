@@ -2,7 +2,7 @@ package import ForgeModel
 
 /// The XML that describes the hypervisor host (`https://libvirt.org/formatcaps.html`).
 package enum HostXML {
-  /// Returns the account that QEMU runs as, from the `dac` base label, such as `+64055:+109`.
+  /// Returns QEMU's user and group IDs, from the `dac` security label, such as `+64055:+109`.
   package static func emulator(in capabilities: String) -> HostFacts.Account? {
     let models = XMLTree(capabilities, root: "capabilities")?.first("host")?.elements("secmodel")
     let model = models?.first { $0.first("model")?.text == "dac" }

@@ -14,8 +14,8 @@ package enum VolumeXML {
   }
 
   /// Returns the XML of a sparse volume. Base images are world-readable, because QEMU's user reads
-  /// them through overlays. Overlays and seed images contain secrets, so only their owner may read
-  /// them; libvirt changes that owner when a domain starts.
+  /// them as backing files. Nodes' disks and seed images contain secrets, so only their owner may
+  /// read them; libvirt changes that owner when a domain starts.
   package static func render(_ volume: VolumeDefinition, backing: Backing?) -> String {
     let isBaseImage = volume.format == .qcow2 && backing == nil && !volume.isPrivate
     return XMLElement(

@@ -74,7 +74,7 @@ package struct XMLTree: Hashable, Sendable {
     private var open: [XMLTree] = []
     private var root: XMLTree?
 
-    /// The root once every element is closed, because `XMLParser` accepts a truncated document.
+    /// The root, or nil while an element is unclosed, as `XMLParser` accepts a truncated document.
     var whole: XMLTree? { open.isEmpty ? root : nil }
 
     func parser(

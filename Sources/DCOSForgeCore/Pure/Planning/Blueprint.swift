@@ -259,7 +259,7 @@ package enum MachineTransition: Hashable, Sendable {
   case start(DomainRecord.State, [MachineChange])
   /// The restart of a running VM to apply these changes.
   case restart([MachineChange])
-  /// The replacement of a VM that predates the latest wipe, with consent recorded in its metadata.
+  /// The replacement of a VM by an unfinished wipe, which the VM's metadata records as confirmed.
   case replace(DomainRecord)
   /// Differences from the cluster file that a restart cannot apply.
   case changed([MachineChange])

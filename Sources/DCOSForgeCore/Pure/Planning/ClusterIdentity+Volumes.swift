@@ -1,6 +1,5 @@
 package import ForgeModel
 
-/// The names of one VM's volumes.
 package struct MachineVolumes: Hashable, Sendable {
   /// A naming scheme for volumes, as listed in `docs/formats.md`.
   package enum Format: CaseIterable, Sendable {
@@ -35,8 +34,8 @@ package struct MachineVolumes: Hashable, Sendable {
 
   package func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
 
-  /// Returns a copy whose system disk cannot collide with a missing one, because its name has
-  /// `time`, in seconds since 1970.
+  /// Returns a copy whose system disk has `time`, in seconds since 1970, in its name. A disk that
+  /// replaces a missing one then cannot collide with the original if that reappears.
   package func withSystemDisk(createdAt time: Int64) -> MachineVolumes {
     var volumes = self
     volumes.disk = "\(stem).system-\(time).qcow2"
@@ -65,7 +64,8 @@ package struct MachineVolumes: Hashable, Sendable {
       && name.utf8.count == stem.utf8.count + ".data-01234567.qcow2".utf8.count
   }
 
-  /// Returns false for data disks, and true for console logs that virtlogd rotated to `NAME.0`.
+  /// Returns whether the volume is one of this VM's, other than a data disk. That includes the
+  /// console logs that virtlogd rotated to `NAME.0`.
   package func contains(_ name: String) -> Bool {
     if all.contains(name) { return true }
     if format == .digest, name == metadataVolume || name == checkpoint { return true }
@@ -151,7 +151,7 @@ extension ClusterIdentity {
       || plainVolumes(among: names, domains: domains).contains(where: isNodeDisk)
   }
 
-  /// Returns each VM's metadata volume, or else its seed image, for the settings of kept disks.
+  /// Returns the volumes that record each VM's settings: its metadata copy, or else its seed image.
   package func metadataVolumes(among names: [String]) -> [String] {
     let all = Set(names)
     return names.filter { name in

@@ -109,9 +109,9 @@ package final class ClusterIdentity: Sendable {
     return candidates
   }
 
-  /// Returns a refusal if the built-in default cluster must not touch these domains because a
-  /// cluster file manages them. VMs from earlier dcosforge releases do not record their origin, so
-  /// they are recognized only if their settings differ from the built-in cluster's.
+  /// Returns a refusal if a run without a cluster file, which uses a built-in default cluster,
+  /// would touch domains that a cluster file manages. VMs from earlier dcosforge releases do not
+  /// record their origin, so they are recognized only if their settings differ from the defaults.
   package func builtInRefusal(among domains: [DomainRecord]) -> ForgeError? {
     let other = owned(among: domains).first { _, metadata in
       guard !metadata.isFromFile, let node = spec.node(metadata.node) else { return true }

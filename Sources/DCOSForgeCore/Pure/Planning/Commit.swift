@@ -6,7 +6,7 @@ import ForgeNodeProtocol
 /// run that is stopped earlier leaves no trace of it.
 package enum Commit: Hashable, Sendable {
   case wipe(WipeCommit)
-  /// A started snapshot restore. No VM may start until it is reverted or the restore is abandoned.
+  /// A begun snapshot restore. No VM may start before it is reverted, unless this is abandoned.
   case restore(snapshot: String)
   case abandonRestore(snapshot: String)
 
@@ -41,7 +41,7 @@ package struct WipeCommit: Hashable, Sendable {
   fileprivate private(set) var states: [NodeName: Set<VMMetadata.PendingWork>] = [:]
   fileprivate private(set) var volumeOwners: [NodeName: [String]] = [:]
 
-  /// Creates the decision for a requested wipe, or returns nil if it has taken hold of all nodes.
+  /// Creates the decision for a wipe, or returns nil if it is already recorded for all its nodes.
   package init?(
     _ wanted: WantedCluster, _ request: Request, _ replacement: Replacement,
     _ observed: ObservedCluster
@@ -89,8 +89,8 @@ package struct WipeCommit: Hashable, Sendable {
     generations.merge(found.filter { nodes.contains($0.0) }, uniquingKeysWith: max)
   }
 
-  /// Updates `wanted` and `observed` as if this wipe had taken hold of all its nodes, so that a new
-  /// wipe gets the same plan as a resumed one.
+  /// Updates `wanted` and `observed` as if this wipe were already recorded for all its nodes, so
+  /// that a new wipe gets the same plan as a resumed one.
   func applyInAdvance(_ wanted: inout WantedCluster, _ observed: inout ObservedCluster) {
     for (name, generation) in generations {
       observed.nodes[name] = nil

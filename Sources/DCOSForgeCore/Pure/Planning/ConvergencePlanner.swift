@@ -123,7 +123,7 @@ struct ConvergencePlanner {
     return plan.until(request.extent.lastStage)
   }
 
-  /// Plans only the VMs of these nodes, up to their first SSH login, as for a plain `wipe`.
+  /// Plans only these nodes' VMs, up to their first SSH login, as for `wipe` without `--rejoin`.
   private func machinesPlan(of nodes: Set<NodeName>) -> Plan {
     let selected = machines.withLayers(
       nodeStates.filter { nodes.contains($0.node.name) }, installation.packagesForLayers)
@@ -134,7 +134,7 @@ struct ConvergencePlanner {
     let files = files.checks(steps, selected)
     let vms = MachineRefusals(inventory: inventory)
     steps.removeAll { $0.id.kind.stage > .machines && $0.id.kind != .markGone }
-    // Without a Mesos leader, a drained agent is left to the next `start` or `up`.
+    // Without a Mesos leader, a drained agent stays deactivated until the next `start` or `up`.
     let starting = selected.filter { !$0.transition.createsVM || $0.reusesSystemDisk }
     if !inventory.hasRunningQuorum(starting: starting.map(\.node.name)) {
       steps.removeAll { $0.id.kind == .reactivate }
@@ -204,7 +204,7 @@ struct ConvergencePlanner {
       guard let node = step.id.node, !named.contains(node),
         [.remove, .reimage, .machine].contains(step.id.kind),
         step.id.kind != .machine || step.losses.contains(where: \.losesData),
-        // A rebuild of the masters is asked for by naming any of those that are lost.
+        // A wipe that names one lost master asks for a rebuild, which may recreate the others too.
         recovery.rebuild == nil || spec.node(node)?.role != .master || step.id.kind == .remove
       else { return nil }
       return ForgeError(

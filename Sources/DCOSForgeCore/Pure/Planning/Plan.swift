@@ -42,7 +42,7 @@ package struct Plan: Hashable, Sendable {
   /// The refusals, any one of which keeps all steps from running.
   package var refusals: [ForgeError]
   package var warnings: [String]
-  /// The nodes that only new VMs can repair, or none unless that would resolve every refusal.
+  /// The nodes that only new VMs can repair. It is empty if the plan has other refusals too.
   package var nodesNeedingNewVM: [NodeName]
   /// The connection failure of each running node that did not respond. The steps that are planned
   /// for such a node may turn out to be unnecessary.
@@ -68,7 +68,7 @@ package struct Plan: Hashable, Sendable {
   package var replacedDisks: [NodeName: String] = [:]
   /// The generation to which `wipe --undo` sets each node back once the steps have succeeded.
   package var restoredGenerations: [NodeName: Int] = [:]
-  /// The agents that an undo returns to their disks, but that cannot rejoin.
+  /// The agents that `wipe --undo` returns to their disks, but that Mesos has marked gone.
   package var goneAgents: [NodeName] = []
   /// An error that names the skipped nodes. The run ends with it even if all its steps succeed.
   package var skipped: ForgeError?

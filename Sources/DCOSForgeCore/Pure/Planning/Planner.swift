@@ -123,7 +123,7 @@ package struct Planner: Sendable {
     HostChecks(inventory: inventory).checks(nodeStates, on: name)
   }
 
-  /// The refusals of the VMs' names, addresses and original settings, which `doctor` lists.
+  /// The refusals for `doctor` about VMs' names, addresses and settings that are fixed at creation.
   package var vmRefusals: [ForgeError] {
     let machines = MachineRefusals(inventory: inventory)
     return nodeStates.compactMap {

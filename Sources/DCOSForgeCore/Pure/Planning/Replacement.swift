@@ -3,7 +3,7 @@ package import ForgeModel
 /// The nodes that get new VMs: those that `wipe` names, or broken ones in `up` and `repair`.
 package struct Replacement: Hashable, Sendable {
   package var nodes: Set<NodeName>
-  /// The nodes that an earlier plan of this command has already taken hold of.
+  /// The nodes whose wipe an earlier plan of this command has already recorded in their metadata.
   package var committed: Set<NodeName> = []
   /// The system disk that each node's new VM records as the one that it replaced.
   package var disks: [NodeName: String] = [:]

@@ -21,8 +21,8 @@ package struct Request: Hashable, Sendable {
     /// The round that starts stopped VMs on reachable hypervisors, without waiting for health.
     case start
     case insideNodes([Problem], awaitsHealth: Bool)
-    /// The round that recreates missing VMs and finishes installations. Unlike `up`, it does not
-    /// upgrade, resize or remove nodes.
+    /// The round that recreates missing VMs, finishes installations, and restarts the VMs in
+    /// `rebooting`. Unlike `up`, it does not upgrade, resize or remove nodes.
     case machines(rebooting: Set<NodeName>)
   }
 

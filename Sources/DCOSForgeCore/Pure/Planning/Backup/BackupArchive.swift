@@ -9,7 +9,7 @@ package struct BackupArchive: Hashable, Sendable {
   /// The DC/OS version that the backup was taken from. It is empty in an archive written by
   /// dcosforge commit 52b4c04, which contains only a link to `dcos-version.json`.
   package var release: String
-  /// The packages that were active, in the format of ``NodeDescription/Record/packages``.
+  /// The active DC/OS packages: the targets of the links in `/opt/mesosphere/active`, one per line.
   package var packages = ""
   package var unpackedSize = ByteCount(bytes: 0)
   /// The creation time in ISO 8601, or nil if the archive has no manifest.
@@ -17,7 +17,7 @@ package struct BackupArchive: Hashable, Sendable {
   /// Whether the archive contains the IAM database.
   package var hasUsers = false
   package var hasEtcd = false
-  /// Whether the archive has the overlay's replicated log, which dcosforge saves only after 0.2.0.
+  /// Whether the overlay network's replicated log is included. dcosforge up to 0.2.0 omits it.
   package var hasOverlay = false
   /// The parts that could not be verified, because their files have an unknown format.
   package var unverified: [BackupStore] = []

@@ -6,11 +6,11 @@ package import ForgeNodeProtocol
 package struct Restoration: Hashable, Sendable {
   package var backup: BackupArchive
   package var stores: [BackupStore]
-  /// Whether to accept another cluster ID, and to replace an IAM database that cannot be saved.
+  /// Whether to accept another cluster ID, and overwrite an IAM database that cannot be backed up.
   package var force = false
   /// Whether the restore may destroy persistent volumes that the backup does not know.
   package var destroysVolumes = false
-  /// The lowest epoch from which ZooKeeper continues.
+  /// The lowest epoch (ZooKeeper's count of leader elections) with which the ensemble may resume.
   package var epoch: Int64 = 0
   private var rebuilds = false
 
@@ -56,7 +56,7 @@ package struct AgentSurvey: Hashable, Sendable {
   package var ids: Set<String> = []
   /// The IDs of the running tasks of each agent that responded.
   package var tasks: [NodeName: Set<String>] = [:]
-  /// The agents whose volumes neither they nor the Mesos leader listed.
+  /// The agents whose volumes are unknown, as neither the agent nor the Mesos leader listed them.
   package var unknown: Set<NodeName> = []
 
   package init() {}

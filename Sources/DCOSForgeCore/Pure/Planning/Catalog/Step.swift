@@ -41,7 +41,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   case reimage
   /// The restart of an agent on its old system disk, which an interrupted reimage did not erase.
   case resumeAgent = "resume-agent"
-  /// The installation of the prerequisites on the VM that builds a layer, before DC/OS is served.
+  /// The setup of the prerequisites on the VM that builds a prepared layer, ahead of `serve`.
   case layerBuilder = "layer-builder"
   /// The build of a layer with the prerequisites and the unpacked DC/OS packages.
   case preparedLayer = "prepared-layer"
@@ -102,7 +102,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   /// The unpacking of the DC/OS packages next to `/opt/mesosphere`, ahead of the installation.
   case stagePackages = "stage-packages"
   case fetchPackages = "fetch-packages"
-  /// A block that keeps a new master's databases from starting until it has the survivor's data.
+  /// The hold on a new master's databases until it has the data of a master that survived.
   case fenceMaster = "fence-master"
   case installMaster = "install-master"
   /// The upgrade of the masters, one at a time.
@@ -117,7 +117,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   case repairEpoch = "repair-epoch"
   /// The step of `repair` that replaces corrupt ZooKeeper data with that of the other masters.
   case resyncZooKeeper = "resync-zookeeper"
-  /// The copying of Mesos's replicated log from a master that has it, so that a quorum has it.
+  /// The copying of Mesos's replicated log from one master to enough others for a quorum.
   case copyReplicatedLog = "copy-replicated-log"
   case quorum
   case restoreEtcdKeys = "restore-etcd-keys"

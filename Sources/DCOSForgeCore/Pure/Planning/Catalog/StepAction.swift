@@ -11,7 +11,7 @@ package enum StepAction: Hashable, Sendable {
   case remove(NodeName, markingGone: [FormerAgent] = [])
   case reimage(NodeName, savesCheckpoint: Bool, isForced: Bool)
   case resumeAgent(NodeName)
-  /// `isStaged` says whether the layer holds DC/OS's unpacked packages.
+  /// `isStaged` says whether the prepared layer holds DC/OS's unpacked packages.
   case layerBuilder(NodeName, isStaged: Bool)
   case preparedLayer(NodeName, isStaged: Bool)
   case stop(NodeName, mode: StopMode)
@@ -25,7 +25,7 @@ package enum StepAction: Hashable, Sendable {
   case machine(NodeName, returning: VMMetadata?)
   /// A `machine` step that keeps the data disks, and installs on a new system disk.
   case newSystemDisk(NodeName, metadata: VMMetadata)
-  /// A `machine` step that only has the run planned again, once the pool can be listed.
+  /// A `machine` step that creates nothing. It waits for the pool, and forces a new plan.
   case replan(NodeName)
   /// Without `appliesChanges`, the VM keeps its definition, whatever the cluster file says.
   case start(NodeName, appliesChanges: Bool)
@@ -44,12 +44,13 @@ package enum StepAction: Hashable, Sendable {
   case prerequisites(NodeName)
   case ipDetect(NodeName)
   case reachPeers(NodeName)
-  /// `leaving` agents are not in the cluster file. `excused` ones have an unfinished upgrade.
+  /// The health check before an upgrade. It tolerates the `leaving` agents, which have left the
+  /// cluster file, and skips the `excused` ones, whose upgrade was interrupted.
   case upgradeGate(leaving: Set<IPv4Address>, excused: Set<IPv4Address>)
   case backup
   case uploadInstaller(NodeName)
-  /// Each version in `upgradesFrom` gets an upgrade script. What a recovered installer generates
-  /// must match the configuration of `referenceNodes`.
+  /// Each version in `upgradesFrom` gets an upgrade script. An installer that was rebuilt from a
+  /// node's packages must generate the configuration that `referenceNodes` run.
   case generate(NodeName, referenceNodes: [NodeName], upgradesFrom: [DCOSVersion])
   case serve(NodeName)
   case verifyServed
@@ -66,7 +67,7 @@ package enum StepAction: Hashable, Sendable {
   case resumeServices(NodeName)
   case repairEpoch(NodeName)
   case resyncZooKeeper(NodeName, awaitsQuorum: Bool)
-  /// The first of `masters` has the log.
+  /// Mesos's replicated log is copied from the first of `masters` to the others.
   case copyReplicatedLog(masters: [NodeName])
   case quorum
   case restoreEtcdKeys
@@ -87,7 +88,7 @@ package enum StepAction: Hashable, Sendable {
   case restart(NodeName, mode: StopMode, appliesChanges: Bool)
   case retire(NodeName)
   case health(excluded: Set<NodeName>)
-  /// A slow trial is followed by a health check, which skips `excluded`.
+  /// After a slow trial, the health of all nodes except `excluded` is checked again.
   case trial(agents: [NodeName], excluded: Set<NodeName>)
   /// The step first checks again that the quorum can do without each master in `guarding`.
   case eraseDisks(guarding: [NodeName])

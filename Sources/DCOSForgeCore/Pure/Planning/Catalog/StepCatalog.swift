@@ -3,10 +3,10 @@ import ForgeModel
 /// The properties and dependencies of each kind of step, as shown in `docs/architecture.md`. Only
 /// the dependencies decide the order of steps. The planner decides which a run needs.
 package enum StepCatalog {
-  /// The losses of a shutdown, which also ends tasks and detaches devices of the running VM only.
+  /// The losses of a shutdown: the VM, its tasks, and devices that were attached only temporarily.
   private static let powerOff: Set<Loss.Kind> = [.powerOff, .interrupt, .detach]
 
-  /// What must happen to the agents of a wipe before it takes a master.
+  /// The steps of a wipe's agents that must succeed before the same wipe removes a master.
   private static let wipedAgents: [StepRow.Wait] = [
     .some(.drain, of: .agents, "for a master: all drains"),
     .some(.remove, of: .agents, "the agents' removal"), .some(.markGone, of: .agents, "mark-gone"),

@@ -100,9 +100,9 @@ package enum StepValue: String, Sendable {
   case upgradeScripts = "upgrade scripts"
 }
 
-/// A concurrency limit, named after its key under `parallel` in the cluster file. Every step also
-/// counts against `parallel.steps`. `parallel.preparations` is no lane, because it limits nodes,
-/// not steps.
+/// A concurrency limit for some kinds of step, named after its key under `parallel` in the cluster
+/// file. Every step also counts against `parallel.steps`. `parallel.preparations` is not among
+/// these, because it limits nodes, not steps.
 package enum Lane: Int, CaseIterable, Sendable {
   case steps, machines, transfers, installs
 

@@ -126,7 +126,7 @@ final class ClusterInventory: Sendable {
     }
     let vm = vm(of: node)
     if let name = vm?.metadata.replacedDisk { return disks.first { $0.id.name == name } }
-    // Without a VM, or with one that dcosforge 0.4.0 created, it is the last disk that served.
+    // With no name recorded (no VM, or one from dcosforge 0.4.0), take the last disk that joined.
     func order(_ name: String, _ generation: Int) -> (Int, Int64) {
       let volumes = identity.volumes(of: node, generation: generation)
       return (generation, volumes.creationTime(ofSystemDisk: name) ?? 0)

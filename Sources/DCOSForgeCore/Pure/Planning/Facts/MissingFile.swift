@@ -32,7 +32,7 @@ package struct MissingFile: Hashable, Sendable {
 }
 
 extension WantedCluster {
-  /// Whether each VM's image counts as wanted, because the file is missing and has no checksum.
+  /// Whether VMs may have any base image, because the image file is missing and has no checksum.
   var acceptsAnyImage: Bool { missing[.image].map { $0.sum == nil } ?? false }
 
   package mutating func set(_ file: InputFile, to result: LocalArtifact) {

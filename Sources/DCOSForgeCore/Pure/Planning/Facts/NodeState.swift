@@ -8,7 +8,7 @@ struct NodeState {
   var observation: ObservedCluster.Node
   var layerBuild: LayerBuild?
   let vm: VM?
-  /// Whether the node was not inspected, and its metadata is trusted that DC/OS is installed.
+  /// Whether DC/OS is taken to be installed from the VM's metadata, without inspecting the node.
   var isAssumedInstalled = false
   /// Whether changes to the VM wait for the rolling restart, rather than precede the prerequisites.
   var needsRollingRestart = false
@@ -101,7 +101,7 @@ struct NodeState {
   var isReplaced: Bool { if case .replace = transition { true } else { false } }
 
   /// Returns the name of the system disk that the node's new VM replaces, or nil if it gets none or
-  /// keeps its data disks. A replacement that never joined passes its record on.
+  /// keeps its data disks. If the current VM never joined, that is the disk from before that VM.
   func replacedDisk(_ inventory: ClusterInventory) -> String? {
     guard transition.createsVM, !reusesSystemDisk, !keepsDataDisks else { return nil }
     let former = inventory.formerSystemDisk(of: node.name)?.id.name
@@ -175,7 +175,7 @@ struct NodeState {
     } ?? []
   }
 
-  /// The error and problem of a node that is too broken to repair without a new system disk.
+  /// The refusal, and its kind for `repair`, if only a new system disk can fix the node.
   var brokenNodeRefusal: (ForgeError, Problem.Kind)? {
     func refused(
       _ summary: String, _ observed: String
@@ -208,7 +208,7 @@ struct NodeState {
 extension [NodeState] {
   var masters: [NodeState] { filter { $0.node.role == .master } }
 
-  /// The states with DC/OS assumed on each uninspected node whose metadata shows it as installed.
+  /// A copy with `isAssumedInstalled` set on each uninspected node whose metadata shows DC/OS.
   var assumingInstalled: [NodeState] {
     func assuming(_ nodeState: NodeState) -> NodeState {
       var nodeState = nodeState

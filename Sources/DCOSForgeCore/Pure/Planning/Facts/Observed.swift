@@ -14,7 +14,7 @@ package struct ObservedCluster: Sendable {
 
   /// The hypervisors by their names in the cluster file.
   package var hypervisors: [String: ObservedHypervisor]
-  /// The hypervisors that did not respond. A command that creates anything has none.
+  /// The hypervisors that did not respond. It is empty for a command that creates anything.
   package var unreachable: [String: ForgeError] = [:]
   package var nodes: [NodeName: Node]
   /// The nodes outside the run's selection, which were not queried over SSH.
@@ -28,9 +28,10 @@ package struct ObservedCluster: Sendable {
   /// The masters' DC/OS installations. Like ``survey``, they are read only for `restore`.
   package var descriptions: [NodeName: NodeDescription] = [:]
   package var survey = AgentSurvey()
-  /// The persistent volumes that a planned rebuild would destroy, as the survivor lacks them.
+  /// The persistent volumes that rebuilding the masters from a surviving one would destroy, because
+  /// that master has no record of them.
   package var volumesLostByRebuild = AgentSurvey()
-  /// The bootstrap node's `genconf/`, fetched only if the recorded and local inputs differ.
+  /// The bootstrap node's `genconf/`, fetched only if it is recorded to differ from the local one.
   package var generatedConfig: GenconfFiles?
   /// The Mesos leader's list of agents, fetched only for `up`.
   package var agentList: AgentsReport?
@@ -41,7 +42,7 @@ package struct ObservedCluster: Sendable {
   var generatedNodes: Set<NodeName> = []
   package var nodesRespondingWithoutVM: Set<NodeName> = []
   /// The authorized keys from the seed images of unreachable VMs that dcosforge 0.1.0 or earlier
-  /// created, by `MachinePart.login` value.
+  /// created, by the login in the VM's metadata (`USER:PORT DIGEST`).
   package var seedKeys: [String: [String]] = [:]
   /// The persistent volumes on each running agent's system disk that will be replaced.
   package var systemVolumes: [NodeName: Result<SystemVolumes, ForgeError>] = [:]
@@ -84,7 +85,7 @@ package struct ObservedCluster: Sendable {
 
   package var hosts: [String: HostFacts] { hypervisors.mapValues(\.host) }
 
-  /// Returns the pool's volumes on all hypervisors, or nil if it is absent or one cannot list it.
+  /// Returns the pool's volumes on all hypervisors, or nil if none has it or any cannot list it.
   package func volumes(inPool uuid: String) -> [String]? {
     let there = hypervisors.values.filter { $0.pools.contains { $0.uuid == uuid } }
     guard !there.isEmpty, there.allSatisfy({ $0.poolContents != nil }) else { return nil }

@@ -1,9 +1,9 @@
 package import ForgeModel
 
-/// A wipe that has taken hold of a node, but has not erased its old disks.
+/// A wipe that has begun to replace a node's VM or system disk, but has not erased the old disks.
 package struct UnfinishedWipe: Hashable, Sendable {
   enum Progress: Sendable {
-    /// The stage between powering the old VM off and removing it, or between two masters.
+    /// The stage in which the wipe is recorded for the node, but its old VM is not yet removed.
     case oldVMExists
     /// The stage after the old VM's removal, until DC/OS is installed on the new one.
     case reinstalling
@@ -16,7 +16,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
   let progress: Progress
   /// The `wipe --undo` that would return the node, or nil if that would be refused or do harm.
   var undo: Remedy?
-  /// The names that make `disks delete` erase only this wipe's disks.
+  /// The node or volume names to pass to `disks delete` to erase only this wipe's disks.
   var disks: [String] = []
   /// The persistent volumes on the old disks in words, or nil if there are none.
   var volumes: String?
@@ -49,11 +49,10 @@ package struct UnfinishedWipe: Hashable, Sendable {
   }
 }
 
-/// The unfinished wipes, notes and possible undos to report about the cluster's kept disks.
 package struct KeptData: Sendable {
   /// The unfinished wipes, in the order of the cluster file.
   package private(set) var wipes: [UnfinishedWipe] = []
-  /// One note for each other agent, retired or replaced, with persistent volumes on a kept disk.
+  /// Notes on the persistent volumes on kept disks of retired or replaced agents not in `wipes`.
   package private(set) var notes: [ForgeError] = []
   /// The disks to which `wipe --undo` would return a node without harm, with that command.
   package private(set) var undoable: [VolumeID: Remedy] = [:]
@@ -94,8 +93,8 @@ package struct KeptData: Sendable {
     func names(_ disks: [KeptDisk]) -> [String] {
       disks.count == all.count ? ["\(node)"] : disks.map(\.id.name)
     }
-    // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced. It is
-    // missing if the pool was full, or a run was killed while it rewrote it.
+    // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced. There
+    // is no metadata at all if the pool was full, or a run was killed while rewriting it.
     let isRetiredUnasked =
       isRetired
       && all.contains { $0.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil } == true }

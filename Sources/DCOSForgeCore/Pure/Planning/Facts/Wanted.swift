@@ -58,7 +58,6 @@ package struct WantedCluster: Hashable, Sendable {
 package struct LocalArtifact: Hashable, Sendable {
   package var content: ByteSource
   package var sum: SHA256Sum
-  /// The virtual size of a disk image.
   package var virtualSize: ByteCount?
   /// The DC/OS version of an installer that was rebuilt from a node's packages.
   package var recoveredVersion: DCOSVersion?

@@ -2,8 +2,8 @@ import ForgeDCOS
 package import ForgeHealth
 package import ForgeModel
 
-/// The checks that refuse to take down a node that could not rejoin unhealthy masters. If the
-/// masters may still recover, the plan is not refused, and the step waits for them instead.
+/// The checks that refuse to take a node down while the masters are too unhealthy to readmit it. If
+/// the masters may still recover, the plan is not refused, and the step waits for them instead.
 package struct AvailabilityGuards {
   private let plan: Plan
   private let blueprint: Blueprint

@@ -12,8 +12,8 @@ struct InstallPlanner {
   let step: StepFactory
   private var spec: ClusterSpec { blueprint.spec }
 
-  /// The most agents on new VMs to install without a canary. Waiting for one would take longer than
-  /// wiping them all after a failure.
+  /// The most agents on new VMs to install at once, without first trying one alone (a canary).
+  /// Waiting for that one would take longer than wiping them all after a failure.
   private static let maxAgentsWithoutCanary = 5
 
   var packagesForLayers: LayerPlanner.Packages {
@@ -66,7 +66,7 @@ struct InstallPlanner {
 
   private func prerequisiteReason(_ nodeState: NodeState) -> String? {
     guard let facts = nodeState.facts else { return nodeState.missingFactsReason }
-    // Someone has stopped the Docker of an installed node, and `repair` leaves that to them.
+    // `repair` does not start Docker on an installed node, as someone must have stopped it there.
     let spares = step.request.command == .repair && facts.dcos.isFinished
     let missing = facts.prerequisites.filter {
       $0.needsFix && !(spares && $0.item == "docker:service")
@@ -181,7 +181,7 @@ struct InstallPlanner {
     }
   }
 
-  /// The nodes that may run DC/OS, whose configuration a recovered installer must reproduce.
+  /// The nodes whose configuration an installer rebuilt from a node's packages must reproduce.
   private var referenceNodes: [NodeName] {
     guard blueprint.wanted.installer.isRecovered else { return [] }
     let staying = nodeStates.filter {

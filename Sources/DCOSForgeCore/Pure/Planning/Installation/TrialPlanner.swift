@@ -1,7 +1,6 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// The planner of the trial, which verifies that newly installed agents can run a task.
 struct TrialPlanner {
   let request: Request
   let spec: ClusterSpec

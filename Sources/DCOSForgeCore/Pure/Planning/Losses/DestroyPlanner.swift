@@ -129,7 +129,7 @@ extension ClusterIdentity {
     }.map(\.name)
   }
 
-  /// Returns the volumes in the cluster's pool that `destroy` deletes, plain names first.
+  /// Returns the cluster pool's volumes that `destroy` deletes, those named without a digest first.
   func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
     let all = found.poolContents?.all ?? []
     return plainVolumes(among: all, domains: found.domains)

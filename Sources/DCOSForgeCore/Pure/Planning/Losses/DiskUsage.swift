@@ -75,7 +75,7 @@ package struct DiskUsage: Sendable {
     return stack
   }
 
-  /// Returns whether an overlay's backing file was modified after it and all files above it.
+  /// Returns whether an overlay and all files above it are older than the overlay's backing file.
   private func isOutdated(_ overlay: String) -> Bool {
     guard let below = files[overlay]?.backing.flatMap({ files[$0]?.modified }) else { return false }
     return stack(from: overlay).allSatisfy { files[$0]?.modified ?? .max <= below }
@@ -136,8 +136,9 @@ package struct DiskUsage: Sendable {
         command: .virsh(["blockpull", user.name, target, "--wait"], uri: uri))
   }
 
-  /// Returns a refusal if a domain outside `own` or an overlay outside `going` needs the volume.
-  /// Those UUIDs and names are removed too. A name with a digest is recognized under any path.
+  /// Returns a refusal if a domain or a qcow2 overlay needs the volume. The domain UUIDs in `own`
+  /// and the file names in `going` are exempt, because they are removed too. A volume with the
+  /// cluster's digest in its name is recognized under any path.
   package func refusal(
     erasing volume: VolumeID, besides own: Set<String>, with going: Set<String>
   ) -> ForgeError? {

@@ -12,10 +12,10 @@ package struct KeptDisk: Hashable, Sendable {
   package var volume: VolumeRecord
   /// The last metadata of the disk's VM.
   package var metadata: VMMetadata?
-  /// The identity in the seed image of the disk's VM. It is read only if no metadata is stored with
-  /// the disk, as with dcosforge 0.1.0 and earlier.
+  /// The address and SSH keys in the seed image of the disk's VM. They are read only if no metadata
+  /// is stored with the disk, as with dcosforge 0.1.0 and earlier.
   package var seed: SeedIdentity?
-  /// The command that would return the node to this disk without harm. Only `disks` determines it.
+  /// The command that would return the node to this disk unharmed. Only `dcosforge disks` sets it.
   package var undo: Remedy?
   /// The hypervisor with the VM's current disk, if this is an outdated copy, as after a migration.
   package var supersededOn: String?

@@ -10,7 +10,7 @@ package struct Loss: Hashable, Sendable {
     case powerOff = "power-off"
     case interrupt
 
-    /// Whether the run itself does not undo the loss.
+    /// Whether the loss outlasts the run, unlike a power-off or an interruption.
     package var isPermanent: Bool { ![.powerOff, .interrupt].contains(self) }
   }
 

@@ -2,7 +2,6 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The assessment of what each step of a plan would destroy or interrupt.
 struct LossAssessor {
   let inventory: ClusterInventory
   let observed: ObservedCluster

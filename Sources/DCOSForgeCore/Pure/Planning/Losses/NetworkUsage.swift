@@ -55,7 +55,7 @@ package struct NetworkUsage: Sendable {
   }
 
   /// Returns a refusal if the node has several VMs, or another domain has its MAC or IP address. A
-  /// domain that is off counts only if `isNew` is true.
+  /// domain that is off counts only if the node has no VM yet (`isNew`).
   package func refusal(
     running node: NodeName, at address: IPv4Address, mac: String, isNew: Bool = false
   ) -> ForgeError? {

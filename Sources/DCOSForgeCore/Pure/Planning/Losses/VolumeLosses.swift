@@ -41,7 +41,7 @@ struct VolumeLosses {
       return []
     }
     guard let metadata = disk.metadata else { return [unknownVolumesLoss(on: disk.node)] }
-    // The agent ID may still belong to a VM that runs without this disk.
+    // If the node's current VM has the same agent ID, the volumes listed for it are that VM's.
     let isInUse = inventory.vm(of: disk.node)?.metadata.agentID == metadata.agentID
     let listed = observed.listedAgents?.readable.first { $0.id == metadata.agentID && !isInUse }
     return listed.map { losses(of: $0.volumes, on: disk.node) } ?? unknownVolumesLoss(metadata)

@@ -31,9 +31,9 @@ struct ErasurePlanner {
     inventory.request.erasesDisks(of: node) && hostsWithoutSpace.contains(inventory.placement[node])
   }
 
-  /// Returns the disks and persistent volumes that a wipe erases on the node. They are erased
-  /// before the new VM is created if the pool is full, or if they belong to a replacement that
-  /// never joined, because an undo skips those.
+  /// Returns the disks and persistent volumes that a wipe erases on the node, either before or
+  /// after it creates the new VM. They go before if the pool is full, or if their VM is itself a
+  /// replacement that never joined the cluster, because `wipe --undo` skips such a VM.
   func losses(of nodeState: NodeState, beforeNewVM: Bool) -> [Loss] {
     let node = nodeState.node.name
     guard inventory.request.erasesDisks(of: node) else { return [] }

@@ -23,8 +23,9 @@ package struct Placement: Hashable, Sendable {
     var memory: Int64 = 0
     var agentMemory: Int64 = 0
 
-    /// Returns a sort key; the lowest gets the node. Enough memory counts first, then the fewest
-    /// masters or public agents for those roles, then the lowest weighted share of used memory.
+    /// Returns a sort key; the lowest gets the node. It ranks by whether the node's memory fits,
+    /// then by the number of masters or public agents if the node is one, then by the share of
+    /// memory in use divided by the hypervisor's `weight`.
     func rank(for node: NodeSpec) -> (Int, Int, Double) {
       let taken = memory + node.size.memory.bytes
       let limit = spec.allowsOvercommit ? spec.capacity?.bytes ?? .max : room

@@ -60,7 +60,7 @@ struct RemovalPlanner {
     let name = nodeState.node.name
     let former = erasure.agents(of: nodeState)
     let drain = step(.drain(name), reason: "drain tasks before removal", after: startingMasterSteps)
-    // With a full pool, `remove` marks the agent gone, and the drain shows that Mesos answers.
+    // If the disks go first, `remove` marks the agent gone. The drain proves that Mesos responds.
     if erasure.erasesDisksFirst(for: name), !former.isEmpty { return [drain] }
     let hasTasks =
       nodeState.isReplaced && nodeState.vm?.record.state == .running
@@ -93,10 +93,10 @@ struct RemovalPlanner {
 
   /// Returns the steps of wiped agents that must succeed before the node is removed.
   ///
-  /// A master that runs may be the Mesos leader. Its successor would await a removed agent for ten
-  /// minutes, and tell no framework that it is gone (MESOS-9739). A master that is off does not
-  /// wait, because a drain may need its replacement, unless no master stays: new masters have no
-  /// app for the volumes of an agent that a stopped wipe has left in place.
+  /// A running master may be the Mesos leader, whose successor would await a removed agent for ten
+  /// minutes and tell no framework that it is gone (MESOS-9739). A master that is off does not
+  /// wait, as a drain may need its replacement. It does wait if no master stays, because a new
+  /// Marathon would not know the persistent volumes of an agent that an interrupted wipe has left.
   private func agentSteps(before node: NodeSpec) -> [StepID] {
     guard node.role == .master, isRemovedWhileOn(node) || remainingMasters.isEmpty else {
       return []
@@ -130,7 +130,7 @@ struct RemovalPlanner {
 
   /// Whether a Mesos master may be running, so that an agent can be drained.
   private var mayHaveRunningMaster: Bool {
-    // A plain `wipe` starts no master.
+    // A `wipe` without `--rejoin` starts no master, so it needs a quorum that already runs.
     guard !rebuildsMasters, request.extent.lastStage > .machines || inventory.hasRunningQuorum()
     else { return false }
     return spec.nodes(.master).contains { master in
@@ -176,8 +176,8 @@ struct RemovalPlanner {
 }
 
 extension Plan {
-  /// Creates the plan that reactivates the drained `agents` that no wipe has taken hold of. They
-  /// get their VMs' addresses in `spec`, because a wipe may have been meant to change those.
+  /// Creates the plan that reactivates the drained `agents` whose wipe is not yet recorded. They
+  /// get their VMs' addresses in `spec`, because the wipe may have been meant to change those.
   package init(
     reactivating agents: Set<NodeName>, among domains: [DomainRecord], of spec: inout ClusterSpec
   ) {

@@ -23,8 +23,8 @@ struct UndoReview {
   let observed: ObservedCluster
   private(set) var targets: [NodeName: Target] = [:]
   /// The nodes that can only return together, because their wipes replaced a majority of masters. A
-  /// single old master has no quorum. The old masters have no app for the volumes of new agents,
-  /// nor the new masters for those of old agents.
+  /// single old master has no quorum. Agents must match their masters, because the old Marathon
+  /// does not know the apps that own the new agents' persistent volumes, and vice versa.
   private(set) var inseparable: [NodeName] = []
 
   private var spec: ClusterSpec { inventory.spec }
@@ -95,7 +95,7 @@ struct UndoReview {
         disk.isOfGoneAgent ? "the old agent was marked gone" : "it was replaced as half-installed",
         force: "to boot that disk and save its files with \(dcosforge: "cp"), add --force")
     }
-    // A VM leaves no metadata beside its disk before its first boot has finished.
+    // A disk without metadata may never have booted, as that is stored only after the first boot.
     if disk.hasNeverServed || disk.metadata == nil {
       return refused(
         "may not rejoin the cluster from its old disk",
@@ -114,9 +114,9 @@ struct UndoReview {
       force: "to return to them anyway, save the volumes with \(dcosforge: "cp") and add --force")
   }
 
-  /// Returns a refusal if an agent that was marked gone would return in a VM of another size. It
-  /// might then take a new ID (`Slave::recover`), and Marathon would destroy the volumes that it
-  /// has released.
+  /// Returns a refusal if an agent that was marked gone would return in a VM of another size. The
+  /// agent might then take a new ID (`Slave::recover`), and Marathon would destroy the persistent
+  /// volumes that its apps gave up.
   private func resizeRefusal(of disk: KeptDisk) -> ForgeError? {
     guard disk.isOfGoneAgent, let former = disk.metadata, let node = spec.node(disk.node) else {
       return nil

@@ -30,7 +30,7 @@ struct PowerPlanner {
     var steps = infrastructureSteps(selected)
     if action == .start {
       steps += selected.flatMap(starts.steps) + selected.flatMap(settings.steps)
-      // Without a Mesos leader, a drained agent is left to the `start` of the masters.
+      // Without a Mesos leader, a drained agent stays deactivated until the masters are started.
       if !inventory.hasRunningQuorum(starting: names) {
         steps.removeAll { $0.id.kind == .reactivate }
       }
@@ -81,7 +81,7 @@ struct PowerPlanner {
       .flatMap(HypervisorPlanner(inventory: inventory, step: step).infrastructureSteps)
   }
 
-  /// The VMs' states, in which each VM is only kept or started, whatever the cluster file says.
+  /// The states of the nodes with VMs, each set to be kept or started despite the cluster file.
   private var vms: [NodeState] {
     nodeStates.filter { $0.node.existing == nil }.map { nodeState in
       var nodeState = nodeState

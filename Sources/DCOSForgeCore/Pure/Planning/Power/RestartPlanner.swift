@@ -10,7 +10,7 @@ struct RestartPlanner {
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
 
-  /// Returns a wait for each resized node that is not back yet. No other restarts until it is.
+  /// Returns a `rejoin` step for each resized node that is not back yet. Restarts wait for these.
   func rejoinSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
     guard nodeStates.contains(where: \.needsRollingRestart) else { return [] }
     return nodeStates.filter {

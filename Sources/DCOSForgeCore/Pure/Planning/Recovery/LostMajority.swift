@@ -9,7 +9,7 @@ struct LostMajority: Sendable {
   var isCommitted: Bool
   /// The lost masters that may still have their disks in a pool that cannot be listed yet.
   var unlisted: Set<NodeName>
-  /// Whether the rebuild is called off: it had only stopped services when the disks reappeared.
+  /// Whether the rebuild is called off, because the lost disks reappeared before it replaced data.
   var isAbandoned = false
   /// The remedy to try before the lost masters are replaced, because their data may still exist.
   var remedyBeforeRebuild: Remedy?

@@ -1,7 +1,6 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// A search for the problems of VMs, networks and pools that `repair` lists.
 struct ProblemFinder {
   let inventory: ClusterInventory
   let nodeStates: [NodeState]

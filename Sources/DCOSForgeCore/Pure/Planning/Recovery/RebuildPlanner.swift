@@ -81,9 +81,8 @@ struct RebuildPlanner {
     var names = loss.isCommitted ? loss.survivors : masters.map(\.node.name)
     var steps: [PlannedStep] = []
     if loss.survivors.isEmpty || loss.isAbandoned {
-      // If no master with the old data is left, the last one was lost during an earlier attempt to
-      // recover the masters. Services must then be resumed only on the masters that have a record
-      // of that attempt.
+      // An earlier rebuild has been called off, or has lost the last master with the old data.
+      // Services are then resumed only on the masters that have a record of that rebuild.
       names = masters.filter { $0.facts?.rebuild != nil }.map(\.node.name)
     } else {
       steps = (loss.isCommitted ? [] : stagingSteps(loss)) + replacementSteps(on: names, nodeStates)

@@ -78,7 +78,7 @@ struct AbsenceRefusals {
   func laterGenerationRefusal(_ nodeState: NodeState) -> ForgeError? {
     let name = nodeState.node.name
     let generation = blueprint.generation(nodeState.node)
-    // An undo passes over the disks of a replacement that never joined.
+    // `wipe --undo` skips back past a VM that never joined, so that VM's disks may be newer.
     guard nodeState.vm == nil,
       let disk = inventory.keptDisksByNode[name]?.first(where: {
         $0.generation > generation && !(nodeState.reusesSystemDisk && $0.hasNeverServed)

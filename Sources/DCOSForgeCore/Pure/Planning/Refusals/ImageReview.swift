@@ -28,8 +28,7 @@ struct ImageReview {
     return inventory.request.command == .repair || isUpgrading
       || inventory.owned.contains { $0.metadata.parts[.image] == image }
       || nodeStates.contains { nodeState in
-        // A new base image counts as being rolled out only if a node is replaced with it, not if a
-        // node is added.
+        // The move to a new base image begins when a node is replaced, not when one is added.
         nodeState.transition.createsVM && !nodeState.reusesSystemDisk
           && (nodeState.vm != nil || blueprint.generation(nodeState.node) > 1
             || nodeState.keepsDataDisks)

@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// A comparison of a node that has kept disks with the settings of its last VM.
+/// A comparison of the cluster file with the last VM of a node that has only kept disks.
 struct KeptDiskReview {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }

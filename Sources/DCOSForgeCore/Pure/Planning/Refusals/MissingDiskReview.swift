@@ -69,7 +69,7 @@ struct MissingDiskReview {
   }
 
   /// The refusal for a system disk that may be blank or the original after an interrupted
-  /// replacement. Releases up to 0.3.0 gave a new system disk the name of the missing one, and the
+  /// replacement. dcosforge up to 0.3.0 gave a new system disk the name of the missing one, and the
   /// operator may have put the original back since.
   var interruptedDiskReplacementRefusal: ForgeError? {
     guard let vm = inventory.vm(of: node), !vm.metadata.hasCompletedFirstBoot,

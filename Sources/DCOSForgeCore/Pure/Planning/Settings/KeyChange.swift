@@ -7,13 +7,13 @@ package struct KeyChange: Sendable {
   package private(set) var edit: KeyEdit
   /// One line for each changed key, such as `revoke SHA256:… alice`.
   package private(set) var actions: [String] = []
-  /// The listed keys that were removed from the node by hand. Up to release 0.1.0, that was the
-  /// only way to revoke a key.
+  /// The keys in `ssh.authorized_keys` that were removed from the node by hand. Up to dcosforge
+  /// 0.1.0, that was the only way to revoke a key.
   private var removedByHand: [AuthorizedKey] = []
   private var foreign: [AuthorizedKey] = []
 
-  /// Merges the listed keys with those on the node. `isSeedInstalled` is false if a lost seed image
-  /// was rebuilt from a later cluster file, because cloud-init does not install its keys.
+  /// Merges `listed` with the node's keys, except the cluster's `own`. `isSeedInstalled` is false
+  /// if a lost seed image was rebuilt from a later cluster file, as cloud-init ignores its keys.
   init(listed: [AuthorizedKey], own: String, found: KeysReport, isSeedInstalled: Bool) {
     edit = KeyEdit(own: own)
     func byKey(_ lines: some Sequence<String>) -> [String: [AuthorizedKey]] {

@@ -87,7 +87,7 @@ package struct SnapshotCatalog {
     }
   }
 
-  /// Throws if a wipe has taken hold of a VM that still exists, which must not run again.
+  /// Throws if an unfinished wipe has left a node's old VM, which must not run again.
   private func requireNoWipedVM(_ keys: ClusterKeys) throws(ForgeError) {
     for (_, metadata) in machines
     where metadata.isPendingReplacement

@@ -16,7 +16,7 @@ package struct GenerationInputs: Hashable, Sendable {
 
   package static let version = "version"
   static let installer = "installer"
-  /// The entry that `upgrade.sh` adds to a node's record while it replaces DC/OS there.
+  /// The entry that `upgrade.sh` adds to a node's stored inputs while it replaces DC/OS there.
   static let unfinished = "unfinished"
 
   /// The version, the installer, the files and the parameters, in that order.
@@ -28,7 +28,7 @@ package struct GenerationInputs: Hashable, Sendable {
   /// The stand-in for the installer's checksum if DC/OS was installed without dcosforge.
   static let unknownInstaller = "unknown"
 
-  /// The prefix of a recovered installer's checksum, which differs with each recovery.
+  /// The checksum prefix for an installer rebuilt from a node's packages, which differs each time.
   private static let recovered = "recovered-"
 
   init(_ wanted: WantedCluster) {
@@ -96,9 +96,9 @@ package struct GenerationInputs: Hashable, Sendable {
       name: name, value: isShown ? value : Blueprint.short(Blueprint.digest(["value", value])))
   }
 
-  /// Returns `recorded`, adjusted so that an installer that cannot be compared counts as unchanged.
-  /// With `installed`, that includes a recovered installer. Pass false for the bootstrap node's
-  /// generated files, because generating them again is what verifies a recovered installer.
+  /// Returns the `recorded` inputs, adjusted so that an unknown installer counts as unchanged. For
+  /// an `installed` node, so does an installer rebuilt from a node's packages. Pass false for the
+  /// bootstrap node's generated files, because generating them again verifies such an installer.
   func matchingInstaller(in recorded: String, installed: Bool) -> String {
     let old = GenerationInputs(text: recorded)
     guard old.version == version, let theirs = old[Self.installer], let ours = self[Self.installer],

@@ -2,9 +2,9 @@ import ForgeGenconf
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// A running node's `genconf/` files, with which a recovered installer is verified. From them, it
-/// must generate the node's configuration ID, which is a hash of the installer's commit, packages
-/// and templates, and of all parameters.
+/// A running node's `genconf/` files, which verify an installer rebuilt from a node's packages.
+/// From them, the installer must generate the node's configuration ID, which is a hash of the
+/// installer's commit, packages and templates, and of all parameters.
 package struct InstallerVerification: Equatable, Sendable {
   package let request: GenerateRequest.Proof
   /// The files, by the `genconf/` path that the node's parameters use.

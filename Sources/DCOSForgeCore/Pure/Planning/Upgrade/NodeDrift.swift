@@ -9,7 +9,8 @@ package struct NodeDrift: Hashable, Sendable {
   /// The recorded inputs, corrected to match the active configuration.
   package private(set) var inputs: GenerationInputs
 
-  /// The name for a changed ID that no parameter or file explains, as with another DC/OS build.
+  /// The name of a change to DC/OS's configuration ID that no parameter or file explains, as with
+  /// another DC/OS build.
   static let id = "configuration ID"
   /// The prefix under which an edited script without a counterpart in `genconf/` is reported.
   private static let bin = "/opt/mesosphere/bin/"

@@ -12,9 +12,9 @@ struct RecordTranslator {
   private let parameters: [String: WrittenParameter]
   /// The lines in the current format, by their form in an earlier one.
   private var lines: [String: String] = [:]
-  /// The current inputs, by all their parameter lines in format 1. The lines are matched as a
-  /// whole, because format 1 misread even the names if the whole YAML file was in braces or
-  /// indented.
+  /// The inputs of each known `config.yaml`, by the set of lines that format 1 recorded for it. The
+  /// set is matched as a whole, because format 1 misread even the names if the whole YAML file was
+  /// in braces or indented.
   private var inputsByFormat1Lines: [Set<String>: [Input]] = [:]
 
   /// The digests of the bundled `ip-detect` in formats 1 and 2. Only its comments differ.
@@ -52,7 +52,8 @@ struct RecordTranslator {
     "\(parameter.name) \(GenerationInputs.spelling(of: parameter))"
   }
 
-  /// Converts a record to the current format. An equivalent one yields exactly the wanted text.
+  /// Converts recorded inputs to the current format. If they mean the same as `wanted`, returns its
+  /// exact text. `installed` is false for the inputs of the bootstrap node's generated files.
   func translate(_ recorded: String, installed: Bool = true) -> String {
     let own = ReportText.lines(recorded).map(String.init)
     let isFixed = { (line: String) in

@@ -8,7 +8,7 @@ struct UpgradePlanner {
   let nodeStates: [NodeState]
   let upgrade: UpgradeDecision
   let defersUpgrade: Bool
-  /// Whether an earlier run has begun the deferred upgrade, which can then not be reverted.
+  /// Whether this command skips an upgrade that has already begun, and so cannot be reverted.
   let defersBegunUpgrade: Bool
   let drift: DriftReview
   let step: StepFactory
@@ -290,8 +290,8 @@ extension UpgradeDecision {
       && others.allSatisfy { $0.electing > 0 && $0.electing < activated }
   }
 
-  /// Whether nodes that dcosforge installed differ without an interrupted agent upgrade. After such
-  /// an interruption they may differ, so that the operator can revert the upgrade.
+  /// Whether nodes that dcosforge installed need different changes, although no agent's upgrade was
+  /// interrupted. After such an interruption they may, so that the operator can revert the upgrade.
   fileprivate var isMixedWithoutCause: Bool {
     isMixed && !changesForeignNodes && interruptedAgents.isEmpty
   }
