@@ -31,7 +31,7 @@ package struct ObservedCluster: Sendable {
   /// The persistent volumes that rebuilding the masters from a surviving one would destroy, because
   /// that master has no record of them.
   package var volumesLostByRebuild = AgentSurvey()
-  /// The bootstrap node's `genconf/`, fetched only if it is recorded to differ from the local one.
+  /// The bootstrap node's `config.yaml`, fetched only if a node recorded another configuration.
   package var generatedConfig: GenconfFiles?
   /// The Mesos leader's list of agents, fetched only for `up`.
   package var agentList: AgentsReport?
