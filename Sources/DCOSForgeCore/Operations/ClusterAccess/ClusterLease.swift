@@ -9,7 +9,7 @@ package struct ClusterLease: Sendable {
   package static let renewalInterval = Duration.seconds(5)
   /// The time without a renewal after which a run starts nothing new until a renewal succeeds.
   static let overdueThreshold = Duration.seconds(15)
-  /// The time without a renewal after which releases up to commit f3c29dd take over a lease.
+  /// The time without a renewal after which dcosforge up to commit f3c29dd takes over a lease.
   static let earliestTakeover = Duration.seconds(20)
   /// The time without a renewal after which a run stops itself.
   package static let holdLimit = Duration.seconds(60)
@@ -54,9 +54,9 @@ package struct ClusterLease: Sendable {
   }
 
   /// Runs `body` under the lease, waiting until `deadline` if another run holds it. While a renewal
-  /// is overdue, `body` waits at its ``LeaseFence``. If the lease is lost, `body` is canceled and
-  /// awaited. The error is `locked` if another run has the lease, and `hypervisor` if it cannot be
-  /// renewed in time.
+  /// is overdue, new hypervisor calls and node connections wait. If the lease is lost, `body` is
+  /// canceled and awaited. The error's category is `locked` if another run has the lease, and
+  /// `hypervisor` if the lease cannot be renewed in time.
   package func hold<Value: Sendable>(
     until deadline: Moment, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
@@ -115,7 +115,7 @@ package struct ClusterLease: Sendable {
 
   // MARK: Acquiring the lease
 
-  /// Acquires the lease. The returned time precedes its creation, so as not to understate its age.
+  /// Acquires the lease, and dates it just before its creation, so as not to understate its age.
   private func acquire(until deadline: Moment) async throws(ForgeError) -> Renewal {
     for _ in 1...Self.maxAcquireAttempts {
       if let dead = try await deadLease(until: deadline) {

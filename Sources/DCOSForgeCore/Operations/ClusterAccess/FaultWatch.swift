@@ -20,7 +20,7 @@ package struct FaultWatch {
   private var absent: Set<NodeName> = []
 
   private static let interval = Duration.seconds(30)
-  /// The limit that bounds the cost of a check while many agents are starting.
+  /// The most journals that one check reads, which bounds its cost while many agents are starting.
   private static let journalsPerCheck = 5
   /// The faults that end the wait if they appear in two consecutive checks.
   private static let persistentFaults: Set<FaultCode> = [

@@ -5,7 +5,6 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// The hypervisors' view of why a cluster as a whole is unhealthy.
 extension HealthReader {
   /// Records in `health` whether the cluster exists yet, and which run is changing it.
   func addLifecycle(to health: inout ClusterHealth, _ domains: [DomainRecord]) async {

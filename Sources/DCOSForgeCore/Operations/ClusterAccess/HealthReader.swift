@@ -14,7 +14,7 @@ package struct HealthReader: Sendable {
   package let connections: NodeConnections
   /// The timeout for connecting to one node and receiving its response.
   private var nodeTimeout: Duration
-  /// Whether to run DC/OS's own checks and skip the hypervisors' capacity, for waiting steps.
+  /// Whether the nodes also run DC/OS's own checks, as steps that wait for health require.
   private let runsChecks: Bool
   /// Whether the masters ping each other, which takes one to two seconds.
   package var pingsPeers = false
@@ -77,8 +77,8 @@ package struct HealthReader: Sendable {
     return await reader.read()
   }
 
-  /// Queries the nodes without a recent observation in `healthy`, and leaves the observations of
-  /// the healthy nodes there.
+  /// Queries the nodes without a recent observation in `healthy`, and then stores the observations
+  /// of the healthy nodes in it for the next call.
   package func read(reusing healthy: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let now = context.clock.wallMilliseconds
     var observations = healthy.filter { _, observation in
@@ -96,7 +96,7 @@ package struct HealthReader: Sendable {
   }
 
   /// Reads the Mesos log, CockroachDB and etcd replicas on the masters that responded in `round`.
-  /// The result is empty if all of them are being removed.
+  /// The result is empty if all of those masters are in `going`, the ones about to be removed.
   package func replicas(
     after round: QuorumRound, removing going: [NodeName]
   ) async -> [NodeName: Replicas] {

@@ -166,7 +166,7 @@ struct HypervisorStorage {
   var directory: PoolDirectory?
   var foreignFiles: [String] = []
 
-  /// Adds file records and completes the backing chains, which only a running VM's XML has whole.
+  /// Adds file records and fills in the backing chains, which libvirt lists only for running VMs.
   fileprivate mutating func add(_ more: [String: VolumeRecord]) {
     files.merge(more) { $1 }
     let files = files

@@ -4,9 +4,9 @@ package import ForgePlanning
 import ForgePorts
 
 extension KeptData {
-  /// Reads the unfinished wipes and the apps on kept disks, without contacting the `silent` nodes.
-  /// Scanning the pools is slow, so it happens only if libvirt's last listing or a VM's metadata
-  /// shows something to find.
+  /// Reads the unfinished wipes and the apps with volumes on kept disks, without contacting the
+  /// `silent` nodes. Scanning the pools is slow, so it happens only if libvirt's last listing has
+  /// an unattached disk or a VM's metadata shows a wipe.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, vms: [(record: DomainRecord, metadata: VMMetadata)],
     context: ForgeContext, connections: NodeConnections? = nil, silent: Set<NodeName> = []
@@ -27,7 +27,7 @@ extension KeptData {
       spec, keys: keys, observed, context: context, connections: connections, silent: silent)
   }
 
-  /// Asks the VMs that have replaced a kept disk what an undo would erase with them.
+  /// Asks the VMs that replaced a kept disk what they hold, which `wipe --undo` would erase.
   package static func read(
     _ spec: ClusterSpec, keys: ClusterKeys, _ observed: ObservedCluster, context: ForgeContext,
     connections shared: NodeConnections? = nil, silent: Set<NodeName> = []

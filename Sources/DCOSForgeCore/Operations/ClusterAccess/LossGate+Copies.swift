@@ -12,9 +12,9 @@ extension LossGate {
   }
 }
 
-/// A test that two hypervisors' pools are different directories, which creates the same volume in
-/// both. NFS clients cache timestamps and listings, but the server decides an exclusive create.
-/// libvirt uses `O_EXCL` in `storageBackendCreateRaw` (`storage_util.c`).
+/// A test of whether two hypervisors' pools are different directories: only then can the same
+/// volume be created in both. NFS clients cache timestamps and listings, but the server decides an
+/// exclusive create. libvirt uses `O_EXCL` in `storageBackendCreateRaw` (`storage_util.c`).
 struct PoolProbe: Sendable {
   private typealias Users = [String: [(vm: DomainRecord, path: String)]]
 

@@ -4,9 +4,9 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// A guard that refuses every destructive call whose loss the plan does not declare. Seed images,
-/// logs, base images and unsealed layers are exempt, because they can be created again. So are VMs
-/// that have never completed their first boot.
+/// A guard that refuses every destructive call whose loss the plan does not declare. cloud-init's
+/// seed images, logs, base images and unfinished prepared layers are exempt, because they can be
+/// created again. So are VMs that have never completed their first boot.
 package final class LossGate: Sendable {
   private let declared: [Loss]
   private let keys: Set<Loss.Key>
@@ -67,7 +67,7 @@ package final class LossGate: Sendable {
 
   // MARK: VMs
 
-  /// Returns the losses of the running guest and of devices that its persistent definition lacks.
+  /// Returns what stopping a VM loses: its running state, and devices attached only until it stops.
   private func lossesOfStopping(_ vm: DomainRecord) -> [Loss.Key] {
     guard vm.state.hasLiveMemoryState, !vm.isBlank else { return [] }
     return [Loss.Key(.powerOff, .vm, of: vm.metadata?.node)]

@@ -12,7 +12,7 @@ package final class MasterLeaseStore: LeaseStore {
   private let masters: Locked<[NodeSpec]>
   private let hasBegun = Locked(false)
 
-  /// A timeout well below that of an overdue renewal, so that a hung master does not stall the run.
+  /// A timeout well below `ClusterLease.overdueThreshold`, so that a hung master stalls no run.
   private static let renewalTimeout = Duration.seconds(8)
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell) {

@@ -36,7 +36,7 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// Calls the operator API. Returns false if the registry lacks the agent of `MARK_AGENT_GONE`.
+  /// Calls Mesos's operator API. Returns false if Mesos does not know the agent to mark gone.
   @discardableResult
   package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) -> Bool {
     let result = try await run(.callMesos(call, at: master.address), on: master)

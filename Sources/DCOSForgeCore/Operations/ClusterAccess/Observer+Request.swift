@@ -47,7 +47,7 @@ extension Observer {
       observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)
     }
     if case .undoWipe(let nodes) = blueprint.request.action {
-      // A refusal may concern a node that has to return together with those that are named.
+      // Other nodes with kept disks are read too, as the undo may have to include them.
       await addNewVMs(of: Set(nodes + observed.keptDisks.map(\.node)), to: &observed)
     } else if [.wipe, .disks, .destroy].contains(blueprint.request.command)
       || !blueprint.replacement.nodes.isEmpty

@@ -142,8 +142,8 @@ package struct Observer: Sendable {
     return Set(answers.filter { (try? $0.value.get()) != nil }.keys)
   }
 
-  /// Downloads the DC/OS configuration from the bootstrap node if a node recorded another digest.
-  /// An earlier release's may differ only in formatting, which a digest cannot show.
+  /// Downloads `config.yaml` from the bootstrap node if a node was installed from other inputs. An
+  /// earlier dcosforge may only have formatted it differently, which its digest cannot show.
   private func generatedConfig(_ observed: ObservedCluster) async -> GenconfFiles? {
     guard let node = blueprint.wanted.spec.bootstrap, case .facts? = observed.nodes[node.name],
       blueprint.hasOtherInputs(observed)
@@ -204,8 +204,8 @@ package struct Observer: Sendable {
     }
   }
 
-  /// Returns whether the masters keep their quorum without `stopping`, and their shutdown order.
-  /// `checksPaths` reads the blocked ports between masters even if `stopping` is empty.
+  /// Returns whether the masters keep their quorum without those in `stopping`, and their shutdown
+  /// order. `checksPaths` looks for blocked ports between masters even if `stopping` is empty.
   func readMasters(
     stopping: [NodeName], checksPaths: Bool = false
   ) async -> (quorum: QuorumGuard, order: [NodeName]) {

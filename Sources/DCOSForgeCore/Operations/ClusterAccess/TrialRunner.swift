@@ -13,7 +13,7 @@ package struct TrialRunner: Sendable {
   private let mesos: MesosClient
   private let origin: TrialRequest.Origin
   /// The counter that selects the master that relays requests. It advances only on failure, because
-  /// that master's watchdog, which deletes abandoned trial apps, must receive every poll.
+  /// a watchdog on that master deletes the trial apps as abandoned if the polls stop.
   private var round = 0
   /// The reason why no further agent can be tested.
   private var blockingReason: String?

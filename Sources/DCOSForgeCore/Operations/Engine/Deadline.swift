@@ -1,9 +1,9 @@
 package import ForgeModel
 package import ForgePorts
 
-/// Runs `body`, and cancels and awaits it at `moment`. A late value is still used, and so is a
-/// `timeout` or `refused` error, which is the most specific explanation; `expired` replaces any
-/// other late error. An expired deadline is never reported as a cancellation, nor the reverse.
+/// Runs `body`, and cancels and awaits it at `moment`. If it then still returns a value or throws a
+/// `timeout` or `refused` error, that more specific result stands; `expired` replaces any other
+/// error. An expired deadline is never reported as a cancellation, nor a cancellation as expiry.
 package func withDeadline<Value: Sendable>(
   _ moment: Moment, on clock: any ForgeClock, expired: @escaping @Sendable () -> ForgeError,
   _ body: @escaping @Sendable () async throws(ForgeError) -> Value

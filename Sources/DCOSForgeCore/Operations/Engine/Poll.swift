@@ -12,10 +12,10 @@ package enum PollResult<Value> {
 
 package enum PollInterval: Sendable {
   case fixed(Duration)
-  /// An interval no shorter than the last check, so checks take at most half a slow node's time.
+  /// An interval at least as long as the last check took, so checks fill at most half the time.
   case atLeast(Duration)
-  /// An interval no shorter than the last check, which grows to a tenth of the time for which the
-  /// status has been unchanged.
+  /// An interval at least as long as the last check took, which grows to a tenth of the time for
+  /// which the status has been unchanged.
   case backoff(from: Duration, upTo: Duration?)
 
   /// Returns the delay before the next check. Except with `backoff`, a short `total` timeout
@@ -31,7 +31,7 @@ package enum PollInterval: Sendable {
   }
 }
 
-/// An upper bound on the time that a step slept after the condition that it polls was met.
+/// A step's total of the last pause of each poll, the most time that it can have waited in vain.
 enum PollLag {
   @TaskLocal static var total: Locked<Duration>?
 }

@@ -15,7 +15,7 @@ package struct RunEstimate: Hashable, Sendable {
   /// What a step waits for on the masters, which takes most of its time.
   private enum MasterWait: Hashable {
     case nothing
-    /// The end of an installation or upgrade, whose own step may have waited for ZooKeeper.
+    /// The end of an installation or upgrade, whose step may already have waited for ZooKeeper.
     case installation
     /// A restart of their services, as in a restore.
     case services
@@ -52,7 +52,7 @@ package struct RunEstimate: Hashable, Sendable {
     /// Whether the duration depends on DC/OS's timers more than on the host's speed.
     var followsTimers: Bool { kind == .quorum || kind == .restart && wait == .boot }
 
-    /// Returns the duration to assume if no past run had such a step.
+    /// Returns the duration to assume if no past run had such a step: the default times `pace`.
     func usualDuration(pace: Double) -> Duration {
       let isOnlyVerified = [.quorum, .health].contains(kind) && wait == .nothing
       let usual = (isOnlyVerified ? usualVerification : kind.row.typicalDuration) * pace

@@ -32,8 +32,8 @@ struct Scheduler: Sendable {
     /// need none.
     let startsNode: Bool?
 
-    /// The queues in scanning order. A step whose node has lost its preparation slot moves to the
-    /// queue of steps that need a slot before that queue is scanned.
+    /// The queues in scanning order. Those of steps that need a `parallel.preparations` slot come
+    /// last, because a step whose node has lost its slot is moved to them during the scan.
     static let all = Lane.allCases.indices.flatMap { lane in
       ([nil, false, true] as [Bool?]).map { Queue(lane: lane, startsNode: $0) }
     }

@@ -4,7 +4,8 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// A plan's ``Commit``, which the steps record as late as they can.
+/// A plan's decision to wipe nodes, or to start or abandon a snapshot restore. The steps record it
+/// in the VMs' metadata as late as they can, so that a run that stops earlier leaves no trace.
 package final class PendingCommit: Sendable {
   package typealias Advance = @Sendable ([NodeName: Int]) throws(ForgeError) -> Void
 
@@ -17,13 +18,13 @@ package final class PendingCommit: Sendable {
     self.advanceGenerations = advanceGenerations
   }
 
-  /// The nodes that the wipe has taken hold of.
+  /// The nodes whose wipe is recorded, and so survives an interruption.
   package var nodes: Set<NodeName> { held.withLock(\.self) }
 
   var wipe: WipeCommit? { if case .wipe(let wipe)? = commit { wipe } else { nil } }
 
-  /// Takes hold of the node, if it is part of the wipe. The wipe takes all of its
-  /// masters at once. Wiping only some could leave a minority that later runs mistake for the
+  /// Records the node's wipe, if it is planned, and advances its generation. All masters of a wipe
+  /// are recorded at once. Wiping only some could leave a minority that later runs mistake for the
   /// cluster's last copy, or an empty majority that outvotes the rest.
   func takeHold(of node: NodeName, _ context: StepContext) async throws(ForgeError) {
     guard let commit, let wipe, wipe.generations[node] != nil, !nodes.contains(node),

@@ -67,7 +67,7 @@ package struct StepRunner: Sendable {
       agentGuard: agentGuard,
       verdict: verdict)
     do throws(ForgeError) {
-      // A node without a VM has no `remove` step to take hold of it.
+      // A wipe is committed in the `remove` step, or here if the node has no VM to remove.
       if [.layerBuilder, .preparedLayer, .machine, .markGone].contains(id.kind), let node = id.node
       {
         try await commit.takeHold(of: node, context)

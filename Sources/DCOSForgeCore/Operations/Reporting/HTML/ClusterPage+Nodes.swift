@@ -82,8 +82,8 @@ extension ClusterPage {
       ] + (links.map { $0.isEmpty ? [] : [HTML.tag("div", [:], $0)] } ?? []))
   }
 
-  /// Returns the worst state among the node's components that are neither ignored nor blocked. A
-  /// node whose only unhealthy components are blocked is unknown, not failed.
+  /// Returns the worst state among the node's components, except ignored ones and those that fail
+  /// because of a failure elsewhere. A node with only such failures is unknown, not failed.
   private static func state(of node: NodeHealth) -> HealthState {
     let own =
       node.components.filter { $0.waitsOn == nil && $0.state != .ignored }

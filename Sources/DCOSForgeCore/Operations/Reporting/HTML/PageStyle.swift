@@ -1,7 +1,6 @@
 import ForgeSupport
 internal import FoundationEssentials
 
-/// The style of the HTML report.
 enum PageStyle {
   /// The page's Content Security Policy, which allows only this style sheet.
   static var policy: String {

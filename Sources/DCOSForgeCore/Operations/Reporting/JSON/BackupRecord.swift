@@ -1,7 +1,6 @@
 import ForgeModel
 package import ForgePlanning
 
-/// The JSON output of `backup`.
 package struct BackupRecord: Encodable, Sendable {
   var schema = 1
   var cluster: String

@@ -1,4 +1,3 @@
-/// The JSON output of `destroy`.
 package struct DestroyRecord: Encodable, Sendable {
   package var schema = 1
   package var cluster: String

@@ -4,7 +4,6 @@ package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgeWorkflows
 
-/// The JSON output of `diagnose`.
 package struct DiagnosisRecord: Codable, Sendable {
   package struct Fault: Codable, Sendable {
     package var id: String

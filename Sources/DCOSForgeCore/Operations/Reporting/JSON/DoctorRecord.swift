@@ -2,7 +2,6 @@ import ForgeHealth
 import ForgeModel
 package import ForgeWorkflows
 
-/// The JSON output of `doctor`.
 package struct DoctorRecord: Codable, Sendable {
   package struct Check: Codable, Sendable {
     package var check: String
@@ -14,7 +13,7 @@ package struct DoctorRecord: Codable, Sendable {
     /// The advice, which is empty if nothing is wrong.
     package var fix: String
     package var commands: [String]
-    /// An ID for `explain`.
+    /// The ID of the known fault, to pass to `dcosforge explain`.
     package var knownFault: String?
 
     enum CodingKeys: String, CodingKey {

@@ -1,4 +1,3 @@
-/// The cluster's web UIs, for JSON output.
 package struct EndpointRecord: Encodable, Sendable {
   package struct Page: Encodable, Sendable {
     /// One of `dashboard`, `exhibitor`, `marathon` and `mesos`.

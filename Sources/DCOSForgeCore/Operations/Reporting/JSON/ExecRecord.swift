@@ -2,7 +2,6 @@ import ForgeHealth
 package import ForgeModel
 package import ForgeWorkflows
 
-/// The JSON output of `exec`.
 package struct ExecRecord: Encodable, Sendable {
   package struct Node: Encodable, Sendable {
     package var node: String
@@ -16,7 +15,7 @@ package struct ExecRecord: Encodable, Sendable {
     package var omittedBytes: Int?
     /// The error message, if the command produced no result.
     package var fault: String?
-    /// An ID for `explain`.
+    /// The ID of the known fault, to pass to `dcosforge explain`.
     package var knownFault: String?
   }
 
@@ -53,7 +52,6 @@ package struct ExecRecord: Encodable, Sendable {
   }
 }
 
-/// The JSON output of `cp`.
 package struct CopyRecord: Encodable, Sendable {
   package struct File: Encodable, Sendable {
     package var node: String
@@ -61,7 +59,7 @@ package struct CopyRecord: Encodable, Sendable {
     package var path: String?
     package var bytes: Int64?
     package var fault: String?
-    /// An ID for `explain`.
+    /// The ID of the known fault, to pass to `dcosforge explain`.
     package var knownFault: String?
   }
 

@@ -2,7 +2,6 @@ import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// The JSON output of `export`.
 package struct ExportRecord: Encodable, Sendable {
   package struct File: Encodable, Sendable {
     /// One of `app`, `pod`, `group` and `job`.

@@ -1,7 +1,6 @@
 package import ForgeModel
 package import ForgeWorkflows
 
-/// The JSON output of `import`.
 package struct ImportRecord: Encodable, Sendable {
   struct Node: Encodable, Sendable {
     var name: String

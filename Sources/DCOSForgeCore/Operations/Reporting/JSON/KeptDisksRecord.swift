@@ -14,7 +14,7 @@ package struct KeptDisksRecord: Encodable, Sendable {
     /// The former purpose: `system disk`, or `data disk` followed by the mount point if it is
     /// known.
     package var origin: String
-    /// The virtual size, in bytes like the space that is `used`.
+    /// The virtual size in bytes. `used` is in bytes too.
     package var size: Int64
     package var used: Int64
     /// The time of the last write, in ISO 8601 format in UTC, if libvirt reports it.

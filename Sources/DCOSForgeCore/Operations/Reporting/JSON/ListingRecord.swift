@@ -78,7 +78,6 @@ package struct ServiceListingRecord: Encodable, Sendable {
   }
 }
 
-/// Marathon's information about itself, for JSON output.
 package struct MarathonRecord: Encodable, Sendable {
   package var schema = 1
   package var cluster: String

@@ -1,4 +1,3 @@
-/// A DC/OS configuration parameter, for JSON output.
 package struct ParameterRecord: Encodable, Sendable {
   package var schema = 1
   package var parameter: String

@@ -4,7 +4,6 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// A plan, for JSON output.
 package struct PlanRecord: Codable, Sendable {
   package struct Step: Codable, Sendable {
     /// The kind of step, such as `install-master`.

@@ -16,7 +16,7 @@ package struct RehearsalRecord: Codable, Sendable {
     package var node: String?
     /// One of `changed`, `unchanged`, `failed`, `skipped` and `stopped`.
     package var outcome: String
-    /// The start, measured like the end from the start of the run.
+    /// The time from the start of the run to that of the step. The end is measured likewise.
     package var startedMilliseconds: Int64
     package var endedMilliseconds: Int64
     package var error: EventRecord.Failure?

@@ -69,7 +69,7 @@ package struct TimelineRecord: Codable, Sendable {
     package var hypervisor: String?
     /// One of `changed`, `unchanged`, `failed` and `stopped`.
     package var outcome: String
-    /// The start, measured like the end from the start of the run.
+    /// The time from the start of the run to that of the step. The end is measured likewise.
     package var startedMilliseconds: Int64
     package var endedMilliseconds: Int64
     /// How much later the step could have finished without delaying the run.

@@ -3,7 +3,6 @@ package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// The JSON output of `status`.
 package struct StatusRecord: Codable, Sendable {
   package struct Component: Codable, Sendable {
     package var name: String
@@ -55,7 +54,7 @@ package struct StatusRecord: Codable, Sendable {
   /// The effect of losing one hypervisor, if there are several and all responded.
   package var survival: String?
   package var masterFailure: MasterFailure?
-  /// The network paths between nodes that were probed, or nil if all were.
+  /// A description of the sample of node-to-node connections that was probed, or nil if all were.
   package var sampling: String?
   /// The changes that were made on nodes outside dcosforge.
   package var drift: [Drift]?

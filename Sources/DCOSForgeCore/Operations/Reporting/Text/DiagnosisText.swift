@@ -6,7 +6,6 @@ package import ForgeNodeProtocol
 import ForgeSupport
 package import ForgeWorkflows
 
-/// The text output of `diagnose`.
 package struct DiagnosisText: Sendable {
   private let spec: ClusterSpec
   private let diagnosis: Diagnosis

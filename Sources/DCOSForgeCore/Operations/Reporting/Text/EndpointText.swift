@@ -4,11 +4,10 @@ package import ForgeNodeProtocol
 import ForgeSupport
 import ForgeWorkflows
 
-/// A table of the cluster's web UIs.
 package struct EndpointText: Sendable {
   private let rows: [(endpoint: Endpoint, reading: HTTPResult?)]
 
-  /// Creates a table from `readings` in the order of `endpoints`, or none if nothing was probed.
+  /// Creates a table. `readings` has one probe result per endpoint, or is empty without a probe.
   package init(_ endpoints: [Endpoint], _ readings: [HTTPResult]) {
     rows = endpoints.enumerated().map { index, endpoint in
       (endpoint, index < readings.count ? readings[index] : nil)

@@ -2,7 +2,6 @@ import ForgeDCOS
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// The text output of `export`.
 package struct ExportText: Sendable {
   private let workloads: Workloads
   private let directory: String

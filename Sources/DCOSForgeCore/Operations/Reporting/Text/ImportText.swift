@@ -4,7 +4,6 @@ package import ForgeModel
 import ForgeSupport
 package import ForgeWorkflows
 
-/// The text output of `import`.
 package struct ImportText: Sendable {
   private let spec: ClusterSpec
   private let cluster: ImportedCluster

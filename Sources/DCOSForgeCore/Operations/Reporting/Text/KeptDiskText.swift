@@ -3,7 +3,6 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// The tables of a cluster's kept disks and unused prepared layers.
 package struct KeptDiskText: Sendable {
   private let cluster: String
   private let disks: [KeptDisk]

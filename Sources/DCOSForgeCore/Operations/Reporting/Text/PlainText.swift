@@ -12,7 +12,7 @@ package struct PlainText: Sendable {
     nodeWidth = nodes.map(\.description.count).max().map { max($0, 7) } ?? 7
   }
 
-  /// Returns the lines for an event, which refer to the error of `sameAs` instead of repeating it.
+  /// Returns an event's lines. `sameAs` is a node with the same error, which is then not repeated.
   package func lines(_ event: Event, sameAs: NodeName? = nil) -> [String] {
     let head = Self.head(event.elapsed)
     switch event.kind {
@@ -93,7 +93,7 @@ package struct PlainFilter: Sendable {
     return true
   }
 
-  /// Returns the node for which the event's error was printed. Call it with every event, in order.
+  /// Returns the earlier node with the same error, if any. Call it with every event, in order.
   package mutating func nodeThatFirstReported(_ event: Event) -> NodeName? {
     switch event.kind {
     case .stepRetrying(let id, let error, _):

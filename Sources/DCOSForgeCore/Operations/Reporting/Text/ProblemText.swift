@@ -3,7 +3,6 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// A table of the problems that `repair` found.
 package struct ProblemText: Sendable {
   private let spec: ClusterSpec
   private let problems: [Problem]?

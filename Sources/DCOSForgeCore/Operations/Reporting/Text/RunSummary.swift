@@ -5,7 +5,6 @@ package import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// The summary at the end of a run.
 package struct RunSummary: Sendable {
   private let spec: ClusterSpec
   private let report: RunReport
@@ -89,7 +88,7 @@ package struct RunSummary: Sendable {
     return changes == 0 ? "\(state), unchanged" : "\(state), \(changes.of("change"))"
   }
 
-  /// Whether the run has ended without passing a check that waits for the nodes.
+  /// Whether the run has a `quorum`, `health` or `trial` step that did not succeed.
   private var hasOpenGate: Bool {
     report.records.contains { record in
       guard [.quorum, .health, .trial].contains(record.step.id.kind) else { return false }

@@ -3,7 +3,6 @@ import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 
-/// A table of a cluster's snapshots.
 package struct SnapshotText: Sendable {
   private let cluster: String
   private let snapshots: [SnapshotCatalog.Snapshot]

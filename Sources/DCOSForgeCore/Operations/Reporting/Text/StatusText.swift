@@ -8,7 +8,6 @@ import ForgeRedaction
 import ForgeState
 import ForgeSupport
 
-/// The text output of `status`.
 package struct StatusText: Sendable {
   private let spec: ClusterSpec
   private let health: ClusterHealth

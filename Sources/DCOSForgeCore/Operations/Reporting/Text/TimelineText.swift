@@ -14,7 +14,7 @@ package struct TimelineText: Sendable {
   private let other: (run: PastRun, timeline: Timeline)?
   private let barWidth: Int
 
-  /// The row limit, beyond which all but the critical and longest steps of a kind share one row.
+  /// The most rows for one kind of step. The last then combines the shortest noncritical steps.
   static let maximumRowsPerKind = 8
 
   package init(_ history: RunHistory, _ run: PastRun, comparedWith other: PastRun?, columns: Int) {

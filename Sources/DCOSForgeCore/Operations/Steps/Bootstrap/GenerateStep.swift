@@ -68,9 +68,9 @@ struct GenerateStep: Step {
     return report.changed ? .changed("generated DC/OS \(version)") : .unchanged("already generated")
   }
 
-  /// Returns the configuration that most `referenceNodes` run, so that a manual edit is outvoted.
-  /// Nil means that none runs the wanted version: the cluster is new, or the installer was
-  /// recovered from another.
+  /// Returns the configuration that most `referenceNodes` run, so that a manual edit is outvoted,
+  /// and a node that runs it. Nil means that no node runs the wanted DC/OS version: the cluster is
+  /// new, or the installer was recovered from another cluster.
   private func proof(
     _ context: StepContext
   ) async throws(ForgeError) -> (proof: InstallerVerification, witness: NodeSpec)? {

@@ -38,8 +38,8 @@ struct AgentTransition {
         advice: "check \(dcosforge: ["logs", name, "--component", "mesos-agent"])")
     }
 
-    /// Returns the wait for a drain, which Mesos completes only after the schedulers have
-    /// acknowledged the termination of their tasks.
+    /// Returns the status and advice while a drain waits for the schedulers to acknowledge that
+    /// their tasks have ended. `disconnected` names the schedulers that cannot.
     static func draining(disconnected: [String]) -> Blocker {
       let status = "the agent is DRAINING, which Mesos cannot cancel"
       guard !disconnected.isEmpty else {
@@ -92,7 +92,8 @@ struct AgentTransition {
     func action(on list: AgentsReport, from master: NodeSpec) async -> Action {
       let listed = list.agents(at: address).first
       isDeactivated = listed?.isDeactivated ?? isDeactivated
-      // Once this agent is gone, one that the leader awaits at its address is an earlier one.
+      // After this agent is marked gone, an agent that the leader awaits at the same address is an
+      // earlier installation, and is not waited for.
       if listed == nil, !hasMarkedGone, list.awaited.contains(address.description) {
         return .wait(.unregistered(agent))
       }
@@ -163,8 +164,8 @@ struct AgentTransition {
     }
   }
 
-  /// Returns the error for tasks that an agent has brought to new masters, whose Marathon has
-  /// another framework ID and never acknowledges them.
+  /// Returns the error for a drain that cannot end, because the agent's tasks belong to `id`, the
+  /// Marathon of earlier masters. The new Marathon has another ID and never acknowledges them.
   private func replacedMarathon(_ id: String) -> ForgeError {
     ForgeError(
       .timeout, "stopped waiting: the drain needs a Marathon that was replaced", on: "\(agent)",

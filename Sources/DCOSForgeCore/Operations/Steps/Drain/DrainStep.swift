@@ -37,7 +37,7 @@ struct DrainStep: Step {
         outcome = isDrained ? .changed("drained") : .unchanged("disconnected")
         return isDue ? .send(.drain(agent: listed.id)) : .finish
       }
-      // The plan lacks these names if the masters were still starting.
+      // Record the apps with volumes here, as the plan lacks them if the masters were starting.
       if !owners.isEmpty {
         try await context.machines.updateMetadata(of: [node]) { [owners] in $0.volumeOwners = owners
         }
@@ -49,8 +49,8 @@ struct DrainStep: Step {
     return outcome
   }
 
-  /// Polls the leader's entry for a departing agent, which is nil if Mesos has forgotten it. An
-  /// error suggests the `wipe` options in `options` for skipping the drain.
+  /// Polls the leader's entry for a departing agent, which is nil if Mesos has forgotten it, and
+  /// performs the action from `decide`. An error suggests `wipe` with `options` to skip the drain.
   func runTransition(
     _ address: IPv4Address, _ context: StepContext, skippedBy options: ArgumentList = "--force",
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action

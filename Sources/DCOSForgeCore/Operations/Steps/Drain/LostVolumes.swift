@@ -18,12 +18,12 @@ struct LostVolumes {
 
   /// The time for which the masters are asked in turn, which outlasts a Marathon election.
   private static let timeout = Duration.seconds(45)
-  /// The timeout for an answer that only makes a warning more exact.
+  /// The timeout for asking Marathon which apps a warning should name.
   private static let adviceTimeout = Duration.seconds(10)
 
-  /// Has Marathon release the plan's volumes of an agent that is marked gone. `entry` is the agent
-  /// as Mesos last listed it. An instance that is not released gets a warning with the command that
-  /// releases it. Throws only if the run is interrupted.
+  /// Has Marathon release the volumes that the plan lists as lost with a gone agent. `entry` is the
+  /// agent as Mesos last listed it. An app instance that is not released gets a warning with the
+  /// command that releases it. Throws only if the run is interrupted.
   func release(
     listedAs entry: AgentsReport.Agent?, warnings: [String] = [], _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
@@ -63,7 +63,7 @@ struct LostVolumes {
       warnings: warnings + advice(for: stuck, context))
   }
 
-  /// Returns the warnings for an agent that is not marked gone.
+  /// Returns warnings of the apps that will wait for the volumes of an agent not marked gone.
   func advice(_ context: StepContext) async throws(ForgeError) -> [String] {
     guard agentID != nil || !listedVolumes(context).isEmpty else { return [] }
     let instances = try await ask(for: Self.adviceTimeout, context) {
@@ -79,7 +79,7 @@ struct LostVolumes {
   {
     var warnings: [String] = []
     let nodes = Set(disks.compactMap(context.gate.owner))
-    // One limit covers all agents, which may be many.
+    // One timeout covers all agents, which may be many.
     let context = context.limited(to: adviceTimeout * 2)
     for node in context.spec.nodes where nodes.contains(node.name) && keepsMarathon(context) {
       guard !context.gate.dataLosses(on: node.name).isEmpty,
@@ -141,8 +141,8 @@ struct LostVolumes {
       agentID != nil && $0.agentID == agentID
         || $0.host == address.description && !listed.isDisjoint(with: $0.volumes)
     }.map { instance in
-      // The condition matters: once Marathon has moved the instance, its task has another ID, but
-      // the old one still selects the instance, and would wipe the new volume.
+      // The advice has a condition, because once Marathon has moved the instance, the task's old ID
+      // still selects it, and the command would wipe the new volume.
       let (kind, condition, place) =
         instance.isPod
         ? (

@@ -57,7 +57,7 @@ struct MarkGoneStep: Step {
     do throws(ForgeError) {
       try await run(context)
     } catch  where error.category == .interrupted && entry != nil {
-      // The call cannot be taken back, so the step must not count as stopped.
+      // Marking an agent gone cannot be taken back, so finish it despite the interruption.
       try await run(context.ignoringStop)
     }
     guard let entry else { return try await RecordedAgent(metadata: metadata).markGone(context) }

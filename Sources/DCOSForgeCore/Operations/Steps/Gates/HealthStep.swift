@@ -22,7 +22,7 @@ struct HealthStep: Step {
   /// The most failures of ignored checks that the outcome lists.
   private static let maximumShownFindings = 5
 
-  /// The states that a healthy node disproves: an agent that Mesos has accepted is not gone.
+  /// The marks in a VM's metadata that are cleared once it is healthy, and so accepted by Mesos.
   private static let endedByHealth: Set<VMMetadata.PendingWork> = [.rejoin, .gone]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

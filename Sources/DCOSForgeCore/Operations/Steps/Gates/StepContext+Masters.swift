@@ -48,9 +48,9 @@ extension StepContext {
     agentGuard.withLock { $0.passed = now }
   }
 
-  /// Polls the masters' health until `blocker` returns nil. A lasting fault in the `components` of
-  /// an `awaiting` master ends the wait early, so `awaiting` omits a master that is about to be
-  /// repaired or restarted.
+  /// Polls the masters' health until `blocker` returns no reason to wait. A lasting fault in the
+  /// `components` of a master in `awaiting` ends the wait early, so callers leave out a master that
+  /// is about to be repaired or restarted.
   func waitForMasters(
     failure: String, on subject: String, note: String, awaiting: @autoclosure () -> [NodeSpec],
     in components: [HealthComponent] = HealthComponent.quorum,

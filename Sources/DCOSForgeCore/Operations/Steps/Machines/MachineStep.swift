@@ -48,8 +48,8 @@ struct MachineStep: Step {
     }
   }
 
-  /// Undefines a VM that lacks some disks, and keeps the others. Its snapshots are deleted, because
-  /// they cannot be reverted without the missing disks.
+  /// Undefines a VM that lacks some disks, and keeps its other disks. Its snapshots are deleted,
+  /// because they cannot be reverted without the missing disks.
   private func undefine(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
     let machines = context.machines
     guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }

@@ -223,7 +223,7 @@ final class Provisioner: Sendable {
 
   // MARK: deleting
 
-  /// Undefines a VM that is off, after saving what its metadata says of its disks in the pool.
+  /// Undefines a VM that is off, after copying its metadata to the pool to describe its kept disks.
   func undefineKeepingDisks(_ vm: VM) async throws(ForgeError) {
     let host = vm.record.hypervisor
     try await recordDataPools(of: vm.metadata, on: host)
@@ -317,8 +317,8 @@ final class Provisioner: Sendable {
 }
 
 extension VMMetadata {
-  /// Returns whether the copy in the pool must be rewritten. Clearing the pending state `disks`
-  /// counts, because that completes a resize.
+  /// Returns whether the metadata's copy in the pool must be rewritten after a change from `old`.
+  /// Removing `disks` from the pending work counts, because that completes a resize.
   fileprivate func requiresNewStoredCopy(_ old: VMMetadata) -> Bool {
     let toggledStates = pending.symmetricDifference(old.pending)
     let clearedStates = old.pending.subtracting(pending)

@@ -6,9 +6,9 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// A step that removes a node's VM, and keeps its disks unless they are in `disks`. A wipe takes
-/// hold of the node here, once the VM is off. The domain is undefined last, because its
-/// metadata tells a later run that the removal is unfinished.
+/// A step that removes a node's VM, and keeps its disks unless they are in `disks`. Once the VM is
+/// off, a wipe is committed here, so that it survives an interruption. The domain is undefined
+/// last, because its metadata tells a later run that the removal is unfinished.
 struct RemoveStep: Step {
   let node: NodeSpec
   let disks: [VolumeID]

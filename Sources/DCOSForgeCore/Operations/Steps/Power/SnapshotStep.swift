@@ -11,7 +11,7 @@ struct SnapshotStep: Step {
   let name: String
   let losses: [Loss]
 
-  /// The limit on concurrent libvirt calls, whose time in the queue counts toward their timeout.
+  /// The most concurrent libvirt calls, because a call's timeout also runs while it is queued.
   private static let atOnce = 16
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {

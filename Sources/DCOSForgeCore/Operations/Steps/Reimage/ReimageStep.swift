@@ -6,9 +6,9 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// A step of `wipe --keep-data-disks` that saves an agent's checkpoint and erases its system disk.
-/// Its first metadata update is the commit point. The generation does not change, so that no
-/// release of dcosforge mistakes this for a wipe of all disks.
+/// A step of `wipe --keep-data-disks` that saves an agent's Mesos ID and reservations, and erases
+/// its system disk. Its first update of the VM's metadata commits the wipe. The generation does not
+/// change, so that no release of dcosforge mistakes this for a wipe of all disks.
 struct ReimageStep: Step {
   let agent: NodeSpec
   let savesCheckpoint: Bool
@@ -23,7 +23,7 @@ struct ReimageStep: Step {
       // Discard any saved Mesos checkpoint, which may remain if restoring a snapshot canceled an
       // earlier `wipe --keep-data-disks`.
       try await AgentCheckpoint(agent, context).discard()
-      // The wipe takes hold of the agent only after the drain, which can be taken back.
+      // Drain before the wipe is committed below, because a drain can be taken back.
       if savesCheckpoint { try await drain(context) }
       if context.forge.stop.isRaised { throw .stopped }
     }

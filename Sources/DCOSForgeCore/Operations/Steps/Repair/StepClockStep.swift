@@ -5,8 +5,8 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// A step that sets a node's clock to its time source, or a time server without one to the
-/// workstation's time.
+/// A step that sets a node's clock from its time source. A node that serves time to the others and
+/// has no source itself gets the workstation's time.
 struct StepClockStep: Step {
   let node: NodeSpec
 

@@ -50,7 +50,8 @@ struct SaveSurvivorStep: Step {
   }
 }
 
-/// A step that keeps a new master's databases from starting during a rebuild, or ends the rebuild.
+/// A step that keeps a new master's databases from starting until it has the surviving master's
+/// data, or that ends this rebuild of lost masters.
 struct RebuildStateStep: Step {
   let master: NodeSpec
   let part: RestoreRequest.Part

@@ -92,7 +92,7 @@ struct UpgradeMastersStep: Step {
     return apps.isEmpty ? nil : "Marathon is deploying \(apps.joined(separator: ", "))"
   }
 
-  /// Refuses a rollback if, since planning, a master may have led with the newer version.
+  /// Refuses a rollback if, since planning, a master may have been leader on the newer DC/OS.
   private func checkRollback(_ context: StepContext) async throws(ForgeError) {
     let version = context.spec.dcos.version
     guard let newer = upgradesFrom.max(), newer > version else { return }

@@ -5,7 +5,7 @@ package import ForgePorts
 /// A terminal session on the serial console of a node's VM.
 package struct Attach: Sendable {
   package enum End: Sendable {
-    /// A detachment with Ctrl-].
+    /// The operator's exit from the console with Ctrl-].
     case left
     case stopped
   }
@@ -42,7 +42,7 @@ package struct Attach: Sendable {
   }
 
   /// Relays the console until Ctrl-] is pressed, the VM stops or the task is canceled, and closes
-  /// it. The session outlasts `keys`, so that the console can be watched without input.
+  /// it. The session goes on after `keys`, the typed input, ends, so that it can just be watched.
   package func run(
     _ console: any SerialConsole, keys: AsyncStream<[UInt8]>,
     print: @escaping @Sendable ([UInt8]) async -> Void

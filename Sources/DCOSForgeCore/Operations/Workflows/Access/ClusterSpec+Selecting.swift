@@ -4,7 +4,7 @@ package import ForgeNodeProtocol
 
 extension ClusterSpec {
   /// Returns the named nodes in the order of the cluster file. `listing` resolves names that only
-  /// Mesos knows, such as agent IDs, which a command that is `erasing` the nodes rejects.
+  /// Mesos knows, such as agent IDs. Such names are rejected if the command is `erasing` the nodes.
   package func nodes(
     named texts: [String], erasing: Bool = false,
     listing: () async throws(ForgeError) -> [NodesReport.Member]

@@ -17,12 +17,12 @@ package struct AdoptImported: Sendable {
   private let genconf: GenconfFiles?
   /// The text of the DC/OS configuration that the last `import` found.
   package var base: String?
-  /// The reason why the cluster cannot be compared with an existing last import.
+  /// The error, if the files that the last `import` wrote cannot be read for comparison.
   package var unreadableImport: ForgeError?
 
   private static let drifted = "was changed outside dcosforge, and the files lack that change"
 
-  /// Creates the command. Without `genconf`, no change made by hand is added to a node's record.
+  /// Creates the command. Without `genconf`, a node whose configuration was edited is refused.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
   ) {

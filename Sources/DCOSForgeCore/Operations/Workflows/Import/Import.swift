@@ -47,8 +47,8 @@ package struct Import: Sendable {
     logins = { $0.map { [login.at($0.host, user: $0.user, port: $0.port)] } }
   }
 
-  /// Imports the cluster to which `first` belongs. The inventory's hosts in `listed` add agents
-  /// that Mesos does not list, and provide logins by host name.
+  /// Imports the cluster to which `first` belongs. `listed` has the hosts of an inventory file,
+  /// which add agents that Mesos does not list, and provide logins by host name.
   package func run(
     from first: OperatorLogin, listed: [Inventory.Host] = []
   ) async throws(ForgeError) -> ImportedCluster {
@@ -114,7 +114,8 @@ package struct Import: Sendable {
     return try await survey.describe(candidates)
   }
 
-  /// Adds the listed masters or agents, querying only those that the operator did not name.
+  /// Adds the masters or agents that the cluster lists. Those that the operator named were already
+  /// queried, so only the others are.
   private func add(_ listed: [Candidate], to members: inout Membership) async throws(ForgeError) {
     let hosts = Set(listed.map(\.login.host))
     var uninspected: [Candidate] = []
@@ -284,8 +285,8 @@ package struct Import: Sendable {
     return warnings
   }
 
-  /// Returns the login for all nodes in the cluster file. Settings that nodes did not need are left
-  /// out, because they would override ssh_config.
+  /// Returns the SSH login that the cluster file gives all nodes. A user or port is left out if any
+  /// node besides `start` logged in without it, because it would override ssh_config.
   private func sharedLogin(of nodes: [Candidate], besides start: OperatorLogin) -> OperatorLogin {
     let others = nodes.filter { $0.login.host != start.host }
     var login = common

@@ -4,7 +4,7 @@ import ForgeNodeProtocol
 import ForgeSupport
 
 /// The machines that are nodes of an imported cluster, with a warning for each one left out. The
-/// lists of masters and agents outrank a node's own report, which outranks an inventory.
+/// cluster's lists of nodes outrank a node's own report, which outranks the operator's inventory.
 struct Membership {
   private(set) var nodes: [IPv4Address: Candidate] = [:]
   var warnings: [String] = []
@@ -39,8 +39,8 @@ struct Membership {
     return Set(listed.isEmpty ? resolved : listed).sorted()
   }
 
-  /// Returns whether the node belongs to the cluster. Without cluster IDs, one master in common
-  /// with `origin` suffices, because the masters behind a load balancer can change.
+  /// Returns whether the node is in the cluster of `origin`, the import's first node. Without
+  /// DC/OS's cluster IDs, one master in common suffices, as load-balanced masters can change.
   private func belongs(_ own: NodeDescription) -> Bool {
     let ids = [own, origin].map(\.about.clusterID)
     guard ids.contains("") else { return ids[0] == ids[1] }

@@ -21,9 +21,10 @@ package struct Reimport: Sendable {
   private var failed: [String] = []
   private let own: GenerationInputs
 
-  /// Computes the merge with the login `options` of this import. `base`, which the earlier import
-  /// found, is the baseline until the masters have a record. `read` returns nil for a cluster file
-  /// with errors.
+  /// Computes the merge. `options` are this import's SSH options, which go into the cluster file.
+  /// `base` is the DC/OS configuration that the earlier import found, against which changes are
+  /// detected until the masters have recorded theirs. `read` parses a cluster file, or returns nil
+  /// if it has errors.
   package init(
     _ found: ImportedCluster, into spec: ClusterSpec, file: [UInt8], genconf: GenconfFiles,
     base: String?, options: OperatorLogin = OperatorLogin(), read: ([UInt8]) -> ClusterSpec?

@@ -149,7 +149,8 @@ package struct Diagnose: Sendable {
       to: node, domain: identity.domainName(node.name), uri: redaction.text(spec.uri(of: name)))
   }
 
-  /// Returns what a hypervisor's own error says, which tells a dead link from a dead daemon.
+  /// Returns the known fault for a hypervisor's error, or else `general` with the error's cause and
+  /// advice, which tell a broken connection from a stopped libvirt.
   private static func fault(of error: ForgeError, else general: KnownFault) -> KnownFault {
     if let known = KnownFaults.of(error) { return known }
     var fault = error.next.isEmpty ? general : general.advising(all: error.next)
@@ -209,7 +210,8 @@ package struct Diagnose: Sendable {
     of units: [String], on node: NodeSpec
   ) async throws(ForgeError) -> UnitJournal {
     var request = LogRequest(units: units, lines: Self.journalLines)
-    // A reset loses the journal's last minutes, and with them the start that outlived an error.
+    // Read only this boot, because a hard reset loses the journal's last minutes, which may have
+    // shown that the service recovered from an error.
     request.isThisBootOnly = true
     var (entries, now) = try await read(request, on: node)
     // On an agent with many tasks, systemd's messages about those tasks crowd out all other

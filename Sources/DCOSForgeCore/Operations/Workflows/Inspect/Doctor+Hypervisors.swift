@@ -51,7 +51,7 @@ extension Doctor {
 
   // MARK: libvirt
 
-  /// The oldest supported major version.
+  /// The oldest supported major version of libvirt.
   private static let oldestLibvirt = 8
 
   private static func libvirt(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> DoctorCheck {
@@ -63,7 +63,7 @@ extension Doctor {
 
   private func unreachableCheck(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
     var check = DoctorCheck("libvirt", on: hypervisor.uri, error)
-    // libvirt's own message says more than that it is out of reach.
+    // If libvirt's message matches a more specific known fault, use that fault's advice.
     if let known = KnownFaults.of(error), error.code == nil || known.code != error.code {
       check.remedies = known.addressed(toHypervisor: hypervisor.uri).next
       check.note = ""

@@ -53,8 +53,8 @@ extension Doctor {
     return !firewall.masquerades(spec.network.cidr)
   }
 
-  /// Returns how sure it is that another firewall drops what libvirt's nftables backend forwards.
-  /// That backend, new in libvirt 10.4, has its own table and cannot override Docker's or ufw's
+  /// Returns a failure if another firewall drops the VMs' traffic, or a warning if it only may. The
+  /// nftables backend, new in libvirt 10.4, has its own table and cannot override Docker's or ufw's
   /// policy.
   private func droppedForwarding(_ found: ObservedHypervisor) -> (HealthState, String)? {
     let defects = workstation.hostDefects

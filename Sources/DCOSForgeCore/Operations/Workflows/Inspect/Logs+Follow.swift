@@ -138,7 +138,7 @@ private final class Exchange: Sendable {
   var cursor: String? { state.withLock(\.cursor) }
   var reading: LogReport { state.withLock(\.reading) }
 
-  /// Returns the new entries in `bytes`, without the previous request's last, which Docker repeats.
+  /// Returns the new entries in `bytes`. Docker repeats the last known entry, which is dropped.
   func feed(_ bytes: [UInt8]) -> [LogEntry] {
     state.withLock { state in
       let known = state.cursor ?? ""

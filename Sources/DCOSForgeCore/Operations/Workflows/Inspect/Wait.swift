@@ -52,7 +52,8 @@ package struct Wait: Sendable {
   ) async throws(ForgeError) -> ClusterHealth {
     let context = reader.context
     var shown = (status: "", at: context.clock.now)
-    // A pause as long as a slow reading would end a short wait early.
+    // A short wait polls at a fixed interval, as pausing for as long as a slow reading took would
+    // end it early.
     let isShort = deadline.since(shown.at) < .seconds(60)
     return try await reader.connections.closing { () async throws(ForgeError) in
       var watch = FaultWatch(reader.spec, connections: reader.connections, clock: context.clock)

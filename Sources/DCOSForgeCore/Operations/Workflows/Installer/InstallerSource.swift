@@ -12,8 +12,8 @@ struct InstallerSource: Sendable {
   let build: DCOSBuild
   private(set) var warnings: [String] = []
 
-  /// Selects the nodes, preferring agents because masters are busier. With `chosen`, mixed DC/OS
-  /// versions are accepted, because the unfinished upgrade may be why the installer is needed.
+  /// Selects the nodes, preferring agents as masters are busier. If the operator has `chosen` one,
+  /// DC/OS versions may be mixed, as the unfinished upgrade may be why the installer is needed.
   init(
     _ spec: ClusterSpec, chosen: NodeSpec?, connections: NodeConnections
   ) async throws(ForgeError) {

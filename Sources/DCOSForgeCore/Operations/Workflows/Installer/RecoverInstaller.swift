@@ -26,7 +26,7 @@ package struct RecoverInstaller: Sendable {
   package var node: NodeSpec?
   /// Whether to take one node's files even if no second node has matching copies.
   package var acceptsRisk = false
-  /// A receiver of the activity and its done and total bytes, which are 0 if it is not measured.
+  /// A receiver of the current activity's name, and its done and total bytes (0 if not measured).
   package var progress: @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
   package var warn: @Sendable (String) -> Void = { _ in }
 
@@ -101,7 +101,8 @@ package struct RecoverInstaller: Sendable {
     return packages
   }
 
-  /// Warns about files that differ between the nodes, and throws if the source's may be modified.
+  /// Warns of files that differ between the two nodes. Throws if the source node may have changed
+  /// any, unless the risk is accepted.
   private func review(_ packages: [ComparedPackage], _ source: InstallerSource) throws(ForgeError) {
     func names(_ files: (ComparedPackage) -> [String]) -> [String] {
       packages.flatMap(files).map { $0.printable.shortened(to: 200) }

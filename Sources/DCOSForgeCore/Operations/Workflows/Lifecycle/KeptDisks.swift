@@ -15,7 +15,7 @@ package struct KeptDisks: Sendable {
   }
 
   /// Returns the kept disks and the unused prepared layers, or throws if a pool cannot be listed.
-  /// With `keys`, the new VMs are asked whether an undo would erase anything.
+  /// With SSH `keys`, VMs that replaced a disk are asked what `wipe --undo` would erase on them.
   package func list(
     keys: ClusterKeys = ClusterKeys(userPublicLine: "", hosts: [:]),
     warn: (String) -> Void = { _ in }

@@ -95,14 +95,14 @@ struct PlanRunner: Sendable {
     }
   }
 
-  /// Runs the steps, and returns their report with the nodes that a wipe took hold of.
+  /// Runs the steps, and returns their report and the nodes whose wipe they committed.
   private func executeOnce(
     _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
   ) async throws(ForgeError) -> (RunReport, held: Set<NodeName>) {
     let plan = prepared.plan
     try await check(prepared, within: consent)
     delegate.show(consent.unseen(among: plan.losses))
-    // The steps work with the keys and names of the new VMs.
+    // The steps of a wipe use the SSH keys and disk names of the VMs that it creates.
     var running = prepared
     var wanted = prepared.blueprint.wanted
     if case .wipe(let wipe)? = plan.commit {
@@ -122,8 +122,8 @@ struct PlanRunner: Sendable {
     return (report, commit.nodes)
   }
 
-  /// Reactivates the agents that a stopped or failed wipe drained before it took hold of
-  /// them. After a kill, the next `up`, `start` or `repair` does that.
+  /// Reactivates the agents that a stopped or failed wipe drained but did not get to wipe. If the
+  /// run is killed, the next `up`, `start` or `repair` does that.
   private func reactivateUntouchedAgents(
     after report: RunReport, of prepared: PreparedRun, show: @Sendable (Plan) -> Void
   ) async -> [StepRecord] {

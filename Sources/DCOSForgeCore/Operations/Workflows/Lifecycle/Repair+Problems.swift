@@ -59,8 +59,8 @@ extension Repair {
     return await healthProblems(planner.plan(), besides: problems)
   }
 
-  /// Returns a problem for each node that lacks DC/OS, so that no round waits for its health before
-  /// a later one has installed it.
+  /// Returns a problem for each node that lacks DC/OS. Otherwise a round of repairs would wait for
+  /// the health of a node that only a later round installs.
   private func installationProblems(_ plan: Plan) -> [Problem] {
     plan.steps.filter { [.installMaster, .installAgent].contains($0.id.kind) }.compactMap { step in
       guard case .facts(let facts)? = step.id.node.flatMap({ observed?.nodes[$0] }),
@@ -101,7 +101,7 @@ extension Repair {
     }
     let manual = Self.manualRemedies(diagnoses)
     var remedies = plan.refusals.first?.next ?? manual ?? [.run("diagnose")]
-    // What the operator does by hand needs no adoption.
+    // Manual remedies come before the advice to run `adopt`, because they work without it.
     if remedies.first?.command?.subcommand == "adopt", let manual, manual != remedies {
       remedies = manual + remedies
     }
@@ -174,8 +174,9 @@ extension Repair {
       }
   }
 
-  /// Checks the masters for partially written ZooKeeper epoch files, and returns nil if none has
-  /// any. This least invasive repair comes first, because it may restore the quorum for the others.
+  /// Checks the masters in `torn`, whose ZooKeeper cannot load its data, for partly written epoch
+  /// files, and returns nil if none has any. This least invasive repair comes first, because it may
+  /// restore the quorum that the other repairs need.
   private func epochProblems(on torn: [NodeName]) async -> [Problem]? {
     var problems: [Problem] = []
     for master in torn.compactMap(wanted.spec.node) {

@@ -31,7 +31,7 @@ package protocol RunDelegate: Sendable {
   /// Throws unless the operator agrees to the plan.
   func confirm(_ plan: Plan) async throws(ForgeError) -> Approval
 
-  /// Returns the SSH keys for the generations after these, without changing any generation.
+  /// Returns the SSH keys for each node's generation after the given one, without advancing it.
   func nextKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
   /// Sets each node's generation to one more than the given one, on disk before returning.
   func commitNextGenerations(past generations: [NodeName: Int]) throws(ForgeError)

@@ -8,7 +8,7 @@ package import ForgePlanning
 package struct Workflow: Sendable {
   let request: Request
   var replacement: Replacement
-  /// The desired cluster, whose SSH host keys are replaced once a wipe has taken hold.
+  /// The desired cluster, whose SSH host keys are replaced once a wipe is committed.
   var wanted: WantedCluster
   let context: ForgeContext
 
