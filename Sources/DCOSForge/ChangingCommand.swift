@@ -4,7 +4,6 @@ import ForgeModel
 import ForgePlanning
 import ForgeSupport
 
-/// A command that changes the cluster.
 protocol ChangingCommand: Sendable {
   var session: SessionOptions { get }
   var lock: LockOptions { get }

@@ -108,9 +108,9 @@ struct ImportedFiles {
       ])
   }
 
-  /// Writes the files, and returns all paths, the DC/OS configuration first, and those that
-  /// changed. The cluster file follows `genconf/`, so that its presence implies the other files.
-  /// `.imported` comes last, so that an interrupted update is repeated.
+  /// Writes the files. Returns all their paths, with the DC/OS configuration first, and the changed
+  /// ones. The cluster file is written after `genconf/`, so that its presence implies the other
+  /// files. `.imported` comes last, so that an interrupted update is repeated.
   func write(_ cluster: ImportedCluster, update: Reimport?, earlier: Earlier?) throws -> (
     paths: [String], changed: [String]
   ) {

@@ -91,8 +91,8 @@ extension InitCommand {
     return outputs
   }
 
-  /// Writes the files, or none of them if one would overwrite one of `originals`, or any existing
-  /// file without `--force`.
+  /// Writes the files. Writes none if that would overwrite one of the original cluster's files
+  /// (`originals`) or, without `--force`, any existing file.
   private func write(_ outputs: [Output], sparing originals: [String]) throws {
     let directories = outputs.map { FilePath($0.path).removingLastComponent().string }
     let spared = Set(originals.compactMap { Self.identity(of: $0) })

@@ -98,8 +98,8 @@ extension Session {
   }
 
   /// Returns the images in the VMs' metadata, or nil if no reachable hypervisor has a VM or a pool
-  /// of this cluster. With `needsAllHosts`, an unreachable hypervisor throws before planning would,
-  /// so that nothing is downloaded in vain.
+  /// of this cluster. With `needsAllHosts`, throws if a hypervisor is unreachable, so that nothing
+  /// is downloaded for a plan that would fail.
   private func imagesInUse(needsAllHosts: Bool) async throws(ForgeError) -> [String]? {
     guard spec.imported == nil else { return [] }
     let identity = ClusterIdentity(spec)
@@ -136,8 +136,8 @@ extension Session {
     wanted.setMissing(.siteFiles, MissingFile(error))
   }
 
-  /// Returns the filled-in DC/OS configuration, or nil if the genconf directory cannot be read.
-  /// Throws if DC/OS would reject the configuration or it would break nodes.
+  /// Returns the DC/OS configuration with the cluster file's values filled in, or nil if `genconf/`
+  /// is unreadable. Throws if DC/OS would reject the configuration or it would break nodes.
   private func evaluatedConfig() throws -> [UInt8]? {
     guard let contents = try? GenconfDirectory(of: spec).contents() else {
       return nil

@@ -6,7 +6,7 @@ import ForgePorts
 import ForgeState
 
 extension Session {
-  /// Runs `body`, warning of unfinished wipes before it and of those that changed after it.
+  /// Runs `body`. Warns of unfinished wipes before it, and afterward of any new or changed ones.
   func reportingWipes<Value>(
     around command: Command, _ body: (Session) async throws -> Value
   ) async throws -> Value {

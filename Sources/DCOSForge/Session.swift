@@ -26,11 +26,11 @@ struct Session {
   /// The errors of the hypervisors on which the run could not acquire the lease, by name. The run
   /// avoids these hypervisors even if they become reachable again.
   var unreachable: [String: ForgeError] = [:]
-  /// The time limit of a command that only reads the hypervisors, and its connections to them.
+  /// For a command that only reads, the longest wait for a hypervisor, and the shared connections.
   var limit: (duration: Duration, hypervisors: Hypervisors)?
 
-  /// Returns a session that waits at most `duration` for a hypervisor. Its contexts share the
-  /// connections, so that a silent hypervisor costs that time only once.
+  /// Returns a session that waits at most `duration` for a hypervisor. All its `context()` values
+  /// share the connections, so that an unresponsive hypervisor costs that time only once.
   func limited(to duration: Duration?) -> Session {
     guard let duration, duration > .zero else { return self }
     var session = self

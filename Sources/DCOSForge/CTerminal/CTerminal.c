@@ -8,7 +8,7 @@
 int ct_columns(int descriptor) {
   struct winsize size;
   const char *type = getenv("TERM");
-  // Callers take a width as permission to move the cursor.
+  // Report no width for a dumb terminal, because callers move the cursor whenever there is one.
   if (!isatty(descriptor) || (type && strcmp(type, "dumb") == 0)) return 0;
   if (ioctl(descriptor, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) return 80;
   return size.ws_col;

@@ -1,6 +1,6 @@
 #include "CTerminal.h"
 
-// `git archive` puts the commit in place of the format.
+// `git archive` replaces the placeholder below with the commit's hash (`export-subst`).
 #ifndef DCOSFORGE_COMMIT
 #define DCOSFORGE_COMMIT "$Format:%h$"
 #endif

@@ -9,14 +9,16 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-// Programs that close each possible descriptor take long under a limit such as 2^30.
+// The most to which the open file limit is raised. Child programs that close every possible
+// descriptor are slow under a limit such as 2^30.
 static const rlim_t most_files = 65536;
 
 static struct rlimit usual_files;
 static struct sigaction usual_pipe;
 
-// Runs before the runtime opens descriptors of its own: on 0, 1 or 2, where the caller left one
-// closed, it would take what is printed. A write to one that is only open for reading fails.
+// Opens /dev/null on any of the descriptors 0, 1 and 2 that is closed. Otherwise, a file that the
+// Swift runtime opens later would get that number, and receive the output. /dev/null is opened
+// read-only, so that writes still fail.
 __attribute__((constructor)) static void fill_streams(void) {
   int descriptor;
   do descriptor = open("/dev/null", O_RDONLY);
@@ -50,7 +52,8 @@ static void note_signal(int number) {
   errno = saved;
 }
 
-// libdispatch's threads block all signals, so this one must not.
+// Calls the handler for each signal in the pipe. This thread unblocks all signals, because
+// libdispatch's threads block them.
 static void *deliver_signals(void *unused) {
   sigset_t none;
   sigemptyset(&none);

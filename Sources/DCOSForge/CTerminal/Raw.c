@@ -12,11 +12,11 @@ static volatile sig_atomic_t is_raw;
 void ct_cook(void) {
   if (!is_raw) return;
   is_raw = 0;
-  // Answers of the terminal to what a machine asked it must not reach the shell.
+  // Discard unread input, so that the terminal's replies to a VM's queries do not reach the shell.
   tcsetattr(STDIN_FILENO, TCSAFLUSH, &usual);
 }
 
-// The action is the default one again by now.
+// Restores the terminal and raises the signal again. SA_RESETHAND has restored its default action.
 static void cook_and_end(int number) {
   ct_cook();
   raise(number);

@@ -5,8 +5,8 @@ import ForgeState
 import ForgeSupport
 import FoundationEssentials
 
-/// The options of the commands that work on a cluster and print text or JSON. These groups must not
-/// nest: each level makes ArgumentParser's checks four times slower in a debug build.
+/// The options of the commands that work on a cluster and print text or JSON. Option groups must
+/// not nest deeper: each level makes ArgumentParser's checks four times slower in a debug build.
 struct SessionOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var stateDirectory: DirectoryOptions
@@ -52,7 +52,7 @@ struct ClusterOptions: ParsableArguments {
     return (input, reading)
   }
 
-  /// Returns the cluster, its file and its warnings. Those about VM sizes are omitted unless
+  /// Returns the cluster, its file and its warnings. Warnings about VM sizes are omitted unless
   /// `checkingSizes` is true, because the plan that creates or resizes such a VM reports them.
   func cluster(checkingSizes: Bool = false) throws -> (
     spec: ClusterSpec, file: ClusterFileInput, warnings: [Finding]

@@ -11,7 +11,7 @@ import FoundationEssentials
 /// The shell completions for option and argument values. They never contact a hypervisor or a node,
 /// and print no error if a file cannot be read.
 enum Completions {
-  /// The node names, also as the next name in a node set such as `lxzk01,`.
+  /// The node names, also after a comma in a list such as `lxzk01,lxzk02`.
   static let nodes = CompletionKind.custom { words, _, typed in
     guard let cluster = cluster(words) else { return [] }
     let set = typed.lastIndex(of: ",").map { String(typed[...$0]) } ?? ""

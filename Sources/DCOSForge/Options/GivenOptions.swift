@@ -11,7 +11,7 @@ struct GivenOptions {
   /// The cluster, or nil until the cluster file has been read.
   var cluster: ClusterSpec?
 
-  /// The values that each option group stores from its `validate()` method.
+  /// This process's options, which each option group stores here in its `validate()` method.
   static let parsed = Locked(GivenOptions())
 
   private static let withoutCluster = ["explain", "config schema"]

@@ -3,7 +3,6 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeWorkflows
 
-/// The options that select a subset of the nodes.
 struct NodeSelection: ParsableArguments {
   @Option(
     name: .customLong("node"),

@@ -32,7 +32,7 @@ func withInterrupts<Value: Sendable>(
 }
 
 /// The process's handler of SIGINT, SIGTERM and SIGHUP. It stays until the process ends, so that no
-/// signal falls between two runs of a command.
+/// signal is missed between two ``withInterrupts(to:_:)`` calls.
 enum Interrupts {
   fileprivate struct Listener {
     let run: ForgeContext?

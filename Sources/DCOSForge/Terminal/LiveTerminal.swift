@@ -24,7 +24,7 @@ final class LiveTerminal: Sendable {
   private let clock: any ForgeClock
   private let expected: Duration?
   let isLive: Bool
-  /// Whether only what the steps wait for is printed, because the events are printed as JSON.
+  /// Whether to print only what slow steps wait for, because the events are printed as JSON.
   private let isQuiet: Bool
 
   static let interval = Duration.milliseconds(250)

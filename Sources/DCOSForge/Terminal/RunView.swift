@@ -9,7 +9,7 @@ import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 
-/// The connection of a run to the terminal and the journal.
+/// The receiver of a run's events, which prints them and records them in the journal.
 struct RunView {
   private let session: Session
   let isJSON: Bool

@@ -8,26 +8,26 @@ int ct_columns(int descriptor) __attribute__((warn_unused_result));
 /// The rows of the terminal behind a file descriptor, or 0 when there is no terminal.
 int ct_rows(int descriptor) __attribute__((warn_unused_result));
 
-/// Lets a write to a closed pipe fail instead of ending the process, and raises the limit of open
-/// files: each node has a connection. Returns that limit.
+/// Ignores SIGPIPE, so that a write to a closed pipe only fails, and raises the open file limit,
+/// because each node needs a connection. Returns that limit.
 unsigned long ct_prepare(void) __attribute__((warn_unused_result));
 
-/// Takes ``ct_prepare`` back, for a program that takes over.
+/// Undoes ``ct_prepare`` before another program, such as `ssh`, replaces this process.
 void ct_restore(void);
 
-/// Calls `handler` on a thread of its own for each SIGINT, SIGTERM and SIGHUP until the process
-/// ends. SIGHUP stays ignored under nohup. Without a thread or a pipe, the signals end the process.
+/// Calls `handler` on its own thread for each SIGINT, SIGTERM and SIGHUP until the process ends.
+/// SIGHUP stays ignored under nohup. If that thread or its pipe cannot be created, the signals end
+/// the process.
 void ct_catch_interrupts(void (*handler)(void));
 
-/// Hands every key of the terminal on standard input through, unseen and not echoed.
-///
-/// ``ct_cook`` takes it back, also when the process exits or dies of a signal that can be caught.
+/// Puts the terminal on standard input into raw mode, in which keys are neither interpreted nor
+/// echoed. The mode ends with ``ct_cook``, at exit, or on a crash signal or SIGQUIT.
 void ct_raw(void);
 
-/// Takes ``ct_raw`` back, and throws away what was typed and not read.
+/// Undoes ``ct_raw``, and discards any unread input.
 void ct_cook(void);
 
-/// The commit that the executable was built from; empty when the build did not say it.
+/// Returns the commit that the executable was built from, or an empty string if it is unknown.
 const char *ct_commit(void);
 
 #endif

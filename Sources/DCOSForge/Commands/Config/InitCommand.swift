@@ -124,7 +124,7 @@ struct InitCommand: ParsableCommand {
     printNextSteps(after: written, for: wroteFile ? reading.cluster : nil)
   }
 
-  /// The ID to write. `--force` keeps the ID, because the file describes the same cluster.
+  /// The cluster file's `id`. `--force` keeps the old one, because the cluster stays the same.
   var clusterID: String {
     (force && config != "-" ? existingCluster?.id : nil) ?? UUID().uuidString.lowercased()
   }

@@ -31,7 +31,7 @@ struct DoctorCommand: AsyncParsableCommand {
   func run() async throws {
     let spec = try session.cluster.specWithWarnings(checkingSizes: true)
     Console.standard.printProgress("Checking the input files and the hypervisor …")
-    // A connection starts the daemons whose sockets the examination looks for.
+    // Connect first, to start the libvirt daemons whose sockets `doctor` then looks for.
     for local in spec.hypervisors where local.isLocal && spec.imported == nil {
       _ = try? await LibvirtHypervisor(uri: local.uri, patience: .seconds(5)).networks()
     }

@@ -45,7 +45,7 @@ struct WaitCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    // The first reading ends before the wait does, so that it can name what is silent.
+    // Let the first health query time out before `wait` does, so that it can name what is silent.
     let limit = [reading.nodeTimeout?.duration ?? .zero, timeout.duration * 3 / 4].filter {
       $0 > .zero
     }.min()

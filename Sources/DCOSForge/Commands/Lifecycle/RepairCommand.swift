@@ -80,7 +80,7 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
           .run(delegate: delegate) { try list($0, of: session.spec) }
         if let report, report.status == .success, report.plan.rebuildsMasters || replaceMissingDisks
         {
-          // They say what is left to do, and a rebuild has scrolled them out of sight.
+          // Repeat the plan's warnings, which say what is left to do and have scrolled away.
           for warning in report.plan.warnings {
             Console.standard.printNote("Left to do: \(warning)")
           }

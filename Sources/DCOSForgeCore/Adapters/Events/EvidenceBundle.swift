@@ -23,7 +23,7 @@ package struct EvidenceBundle: Sendable {
   package private(set) var files: [File] = []
   package private(set) var gaps: [Gap] = []
   private var paths: Set<String> = []
-  /// The limit on all files together, which stay in memory until the archive is written.
+  /// The limit on all files together, in bytes. They stay in memory until the archive is written.
   static let byteLimit = 256 << 20
   private var bytes = 0
   /// The last number used to make each repeated path unique.
@@ -49,7 +49,7 @@ package struct EvidenceBundle: Sendable {
     return text.filter { $0 != "-" && $0 != ":" } + "Z"
   }
 
-  /// Adds a redacted file, numbered if its path is taken, or a gap beyond ``byteLimit``.
+  /// Adds a redacted file, numbered if its path is taken. Past ``byteLimit``, records a ``Gap``.
   package mutating func add(_ path: String, _ text: String) {
     guard bytes + text.utf8.count <= Self.byteLimit else {
       return recordGap(path, "omitted: the archive is limited to \(Self.byteLimit >> 20) MiB")

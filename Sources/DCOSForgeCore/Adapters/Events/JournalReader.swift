@@ -41,7 +41,6 @@ package struct JournalReader: Sendable {
   }
 }
 
-/// A run as read from the journal.
 package struct PastRun: Sendable {
   /// The position in the journal, starting at 1.
   package let number: Int

@@ -6,7 +6,7 @@ import ForgePlanning
 package struct RemedyRecord: Codable, Hashable, Sendable {
   /// The kind of remedy: `run`, `retry`, `revert`, `edit`, `external` or `fix`.
   package var action: String
-  /// The ID of an external action or a known fault, for `dcosforge explain`.
+  /// For `external` or `fix`, the ID of the action or known fault that `dcosforge explain` takes.
   package var id: String?
   /// A shell command line that carries out the remedy.
   package var command: String?
@@ -37,9 +37,9 @@ package struct RemedyRecord: Codable, Hashable, Sendable {
     text = remedy.text
   }
 
-  /// Returns the error's own remedies, then those of its known fault. The latter are omitted if the
-  /// error is a refusal or advises a dcosforge command other than `logs`, because its own advice is
-  /// then the better one.
+  /// Returns the error's own remedies, then those of its known fault. The known fault's remedies
+  /// are omitted if the error is a refusal or advises a dcosforge command other than `logs`,
+  /// because the error's own advice is then better.
   package static func all(of error: ForgeError) -> [RemedyRecord] {
     let knowsBetter = error.next.contains {
       ![nil, "logs"].contains($0.command?.subcommand) || error.category == .refused

@@ -44,8 +44,8 @@ package struct KeyPair: Sendable {
   private static let tail = "-----END OPENSSH PRIVATE KEY-----"
   private static let magic = Array("openssh-key-v1\0".utf8)
 
-  /// The contents of the OpenSSH private key file, with a trailing newline. The check number, which
-  /// OpenSSH chooses at random, comes from the public key, so that seed images are reproducible.
+  /// The contents of the OpenSSH private key file, with a trailing newline. Its `checkint` field,
+  /// random in OpenSSH, comes from the public key, so that cloud-init seed images are reproducible.
   package var privateKeyFile: String {
     let publicKey = publicKey
     var inner: [UInt8] = []

@@ -169,8 +169,8 @@ struct DomainHandle: ~Copyable {
     try unsafe ignoringNotFound { unsafe clv_snapshot_delete(pointer, name, $0) }
   }
 
-  /// Returns the IPv4 addresses, or none if `source` cannot be queried. That includes internal
-  /// errors, because libvirt 9.0 fails to read the ARP table with one ("wrong nlmsg len").
+  /// Returns the IPv4 addresses, or none if `source` cannot be queried. An internal error also
+  /// gives none, because libvirt 9.0 fails that way to read the ARP table ("wrong nlmsg len").
   func addresses(
     _ source: virDomainInterfaceAddressesSource
   ) throws(LibvirtError) -> [String] {

@@ -64,16 +64,17 @@ package actor HostLink {
     }
   }
 
-  /// Asks the host itself why libvirt does not answer through the link. Returns nil if it answers
-  /// there, so that sshd must have refused the forwarding, and an empty string if the host cannot
-  /// tell.
+  /// Runs `virsh` on the hypervisor to learn why libvirt does not answer through the link. Returns
+  /// nil if libvirt answers there, in which case sshd must have refused the forwarding, and an
+  /// empty string if the cause is unknown.
   func libvirtFault() async -> String? {
     let check = hostCheck ?? Task { await askHost() }
     hostCheck = check
     return await check.value
   }
 
-  /// Makes the next use log in again, because a login keeps its groups and its right to forward.
+  /// Makes the next use log in again, because changes to the user's groups and to sshd's forwarding
+  /// permissions apply only to a new login.
   func endLogin() async {
     _ = try? await ssh(["-F", "none", "-O", "stop", "--", host.destination])
   }

@@ -40,7 +40,7 @@ actor LibvirtConnection {
       } catch let error as ForgeError {
         throw error
       } catch let fault as LibvirtError {
-        // A daemon that is down is waited for only once it is known to restart.
+        // A helper daemon, such as virtstoraged, that is down is awaited only if one has restarted.
         let lostDriver =
           handle.isAlive && (fault.isLostConnection || fault.isDaemonDown && restarts > 0)
         if lostDriver { daemon.noteRestart(after: restarts) }
@@ -79,7 +79,7 @@ actor LibvirtConnection {
           continue
         }
         var observed = error.message
-        // The tunnel ends every connection in the same way, whatever the host has against it.
+        // Through an SSH tunnel, every cause of failure gives the same error, so ask the host.
         var note = "the URI must be correct, and you must be root or in the libvirt group"
         if let link, !daemon.hasResponded, error.isFromTransport {
           let cause = await link.libvirtFault()
@@ -116,9 +116,9 @@ final class DaemonHistory: Sendable {
 
   var hasResponded: Bool { state.withLock(\.hasResponded) }
 
-  /// How often one of the modular daemons behind this one was found to have restarted. virtqemud
-  /// opens a connection to virtstoraged or virtnetworkd for each client, and never again
-  /// (`remoteOpenConn` in libvirt's remote_daemon_dispatch.c), so every client must reconnect.
+  /// The number of detected restarts of libvirt's helper daemons, virtstoraged and virtnetworkd.
+  /// virtqemud connects to them once for each client and never again (`remoteOpenConn` in libvirt's
+  /// remote_daemon_dispatch.c), so after a restart every client must reconnect.
   var restarts: Int { restartCount.withLock(\.self) }
   private let restartCount = Locked(0)
 

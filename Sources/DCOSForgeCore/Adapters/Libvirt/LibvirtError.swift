@@ -11,7 +11,7 @@ struct LibvirtError: Error {
   private let number: Int32
   let message: String
   var isFromDefineCall = false
-  /// The operation that failed, which completes "cannot …" in place of the caller's action.
+  /// The part of the call that failed, which replaces the caller's action in "cannot ACTION".
   private var part: String?
 
   init(_ error: clv_error) {

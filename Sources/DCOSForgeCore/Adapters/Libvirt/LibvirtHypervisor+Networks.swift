@@ -77,8 +77,8 @@ extension LibvirtHypervisor {
     for entry in names where !live.dns.contains(entry) {
       try network.add(entry.element.rendered, to: .dnsHost)
     }
-    // After an update of a DNS entry, libvirt starts a dnsmasq that has died
-    // (`networkRefreshDhcpDaemon`). Unlike one of a DHCP entry, it leaves the firewall alone.
+    // Add and delete a dummy DNS entry, so that libvirt starts a dnsmasq that has died
+    // (`networkRefreshDhcpDaemon`). Updating a DHCP entry instead would also affect the firewall.
     let probe = NetworkXML.DNSEntry(address: "\(definition.gateway)", name: "dcosforge-refresh")
     try network.add(probe.element.rendered, to: .dnsHost)
     try network.delete(probe.element.rendered, from: .dnsHost)

@@ -30,7 +30,7 @@ import SystemPackage
 /// Returns the name of the marker volume that exists while `volume` is being uploaded.
 private func partialMarker(of volume: String) -> String { volume + ".partial" }
 
-/// Returns whether a marker makes the volume incomplete. VM disks are never uploaded.
+/// Returns whether a `.partial` marker applies to the volume. VM disks are never uploaded.
 private func canBePartial(_ volume: String) -> Bool {
   !volume.hasSuffix(".qcow2") || volume.hasPrefix("base")
 }

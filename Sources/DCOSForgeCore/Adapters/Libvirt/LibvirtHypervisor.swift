@@ -31,7 +31,7 @@ package final class LibvirtHypervisor: Hypervisor {
   /// Creates a client that connects on first use. If `connections` is 1, uploads share that
   /// connection, because libvirt's test driver keeps separate state for each. `callLimit` is the
   /// timeout for a short call: libvirt has none, and a daemon whose storage hangs still answers
-  /// keepalives.
+  /// keepalives. A caller that only reads can pass `patience` to wait less.
   package init(
     uri: String, connections: Int = LibvirtHypervisor.defaultConnections,
     callLimit: Duration = .seconds(120), patience: Duration? = nil

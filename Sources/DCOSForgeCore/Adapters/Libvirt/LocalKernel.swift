@@ -1,9 +1,9 @@
 import ForgeModel
 import Foundation
 
-/// The facts in `/proc` and `/sys` about a local hypervisor that libvirt's API does not provide. A
-/// local socket may lead into another network namespace, so a device is known only by its MAC
-/// address, or by a name that contains the network's UUID.
+/// The facts in `/proc` and `/sys` about a local hypervisor that libvirt's API does not provide.
+/// The daemon may run in another network namespace, where the same name means another device. A
+/// device is therefore matched only by its MAC address, or by a name with the network's UUID.
 struct LocalKernel: Sendable {
   var root = ""
 

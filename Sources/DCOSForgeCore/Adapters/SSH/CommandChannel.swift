@@ -71,7 +71,7 @@ extension CommandChannel {
 
 extension NodeEndpoint {
   /// The prefix that makes a command run as root. With the operator's own login, the user name is
-  /// not known locally, so the prefix decides on the node.
+  /// not known locally, so the prefix tests on the node whether `sudo` is needed.
   package var sudo: String {
     guard login == nil else { return #"$([ "${USER-}" = root ] || echo sudo -n) "# }
     return user == "root" ? "" : "sudo -n "

@@ -18,7 +18,8 @@ final class RefusedLogins: Sendable {
     let error: @Sendable (NodeEndpoint) -> ForgeError
   }
 
-  /// The longest wait for the first login through a jump host, whose node may be down.
+  /// The longest time that other logins wait for the first one through a jump host, which may be to
+  /// a node that is down.
   private let headStart: Duration
   /// The time for which a refusal is remembered.
   private let pause: Duration

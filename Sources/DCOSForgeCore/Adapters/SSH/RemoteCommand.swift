@@ -36,8 +36,8 @@ package enum RemoteCommand {
   }
 
   /// Returns a command that runs a script from standard input, and the input to send. The script's
-  /// own input is `/dev/null` without `passesRemainingInput`. The nonce must follow the script, so
-  /// a truncated script never runs.
+  /// own input is `/dev/null` without `passesRemainingInput`. The command runs the script only if
+  /// the random string `nonce` follows it, so a truncated script never runs.
   static func scriptRunner(
     _ script: String, _ interpreter: Interpreter, nonce: String, passesRemainingInput: Bool = false
   ) throws(ForgeError) -> (command: String, input: [UInt8]) {

@@ -10,10 +10,10 @@ final class Session {
   /// The approximate limit on bytes received per turn, so that other sessions get theirs.
   private static let budget = 1 << 20
   private static let roundLimit = 64
-  /// The byte count at which a peer that has not finished the key exchange and login cannot be an
-  /// sshd. Those take about 4 KiB.
+  /// The number of bytes received before the login completes at which the peer cannot be an sshd.
+  /// The key exchange and the login take about 4 KiB.
   private static let handshakeBytesLimit = 256 << 10
-  /// The time after which a pending TCP connection stops counting toward the handshake limit.
+  /// The time after which a pending TCP connection stops counting as a concurrent handshake.
   private static let slotTimeout = Duration.milliseconds(200)
 
   let id: UInt64
@@ -40,7 +40,7 @@ final class Session {
   var spare: ChannelHandle?
   var discarded: [ChannelHandle] = []
   var isOpening = false
-  /// The next attempt and the backoff after sshd has refused a channel. Closing one clears it.
+  /// After sshd has refused a channel, the next attempt and the backoff. Nil once a channel closes.
   var retryOpening: (at: ContinuousClock.Instant, pause: Duration)?
   /// Whether sshd has granted at least one channel.
   var hasOpened = false

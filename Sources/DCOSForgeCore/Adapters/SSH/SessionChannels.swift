@@ -1,6 +1,5 @@
 import ForgeModel
 
-/// The opening, assignment and closing of a session's channels.
 extension Session {
   var channelsInUse: Int {
     operations.count { $0.channel != nil } + discarded.count + (spare == nil ? 0 : 1)

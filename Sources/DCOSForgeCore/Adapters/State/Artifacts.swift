@@ -266,8 +266,8 @@ package struct Artifacts: Sendable {
   }
 
   /// Returns whether the content at the URL may change, so that only a download can show whether it
-  /// differs from what the cluster uses. A checksum pins it, and so does a fallback URL at DC/OS's
-  /// vendor, who publishes one installer for each version.
+  /// differs from what the cluster uses. It cannot change if it has a checksum, or if it comes from
+  /// a fallback URL at DC/OS's vendor, who publishes one installer for each version.
   package static func isUnpinned(_ source: ArtifactSource) -> Bool {
     let remote = effective(source)
     return remote.sha256 == nil
@@ -286,7 +286,7 @@ package struct Artifacts: Sendable {
     FilePath(cache).removingLastComponent().appending("downloads").string
   }
 
-  /// Moves installers out of the cache, where releases up to 0.1.0 stored them. An installer that
+  /// Moves installers out of the cache, where dcosforge up to 0.1.0 stored them. An installer that
   /// cannot be moved is used in place.
   private func moveInstallers() {
     guard canCacheResults else { return }

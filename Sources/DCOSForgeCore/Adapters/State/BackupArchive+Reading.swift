@@ -13,8 +13,9 @@ extension BackupArchive {
     var missing: String?
   }
 
-  /// Reads and verifies a backup archive, or the one with ZooKeeper's data in a directory that `up`
-  /// wrote before an upgrade. If `only` is not empty, damage to other data stores is ignored.
+  /// Reads and verifies a backup archive. If `path` is a directory that `up` wrote before an
+  /// upgrade, reads its archive with ZooKeeper's data. A nonempty `only` ignores damage to other
+  /// data stores.
   package static func read(_ path: String, only: [BackupStore] = []) async throws(ForgeError)
     -> BackupArchive
   {
@@ -118,7 +119,7 @@ extension BackupArchive {
   }
 
   /// Verifies the members against SHA256SUMS, and returns the manifest. Returns nil for an archive
-  /// from the release at commit 52b4c04, which has neither and relies on gzip's own checksum.
+  /// from dcosforge at commit 52b4c04, which has neither and relies on gzip's own checksum.
   private static func verifyChecksums(
     _ contents: BackupContents, of tarball: Tarball
   ) throws(ForgeError) -> Manifest? {

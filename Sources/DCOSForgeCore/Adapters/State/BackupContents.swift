@@ -33,8 +33,8 @@ final class BackupContents {
       try add(member, of: archive)
       if member.type == "-" { files.append(member) }
     }
-    // Archives from release 52b4c04 have no manifest, and may contain symbolic links among DC/OS's
-    // settings.
+    // Archives from dcosforge at commit 52b4c04 have no manifest, and may contain symbolic links
+    // among DC/OS's settings.
     let link = members.values.filter { $0.type == "l" }.map(\.name).sorted().first { name in
       let isSetting = name.hasPrefix("opt/") || name.hasPrefix("etc/")
       return members["MANIFEST.json"] != nil || !isSetting

@@ -3,7 +3,7 @@ internal import Subprocess
 /// The first sector of the disk in a qcow2 image.
 enum BootSector {
   case plain([UInt8])
-  /// The compressed cluster that begins with the sector, followed by whatever comes next.
+  /// The compressed qcow2 cluster that begins with the sector, and the file's bytes after it.
   case deflated([UInt8]), zstd([UInt8])
 
   /// Whether the disk has a GUID partition table and no BIOS boot code, or false if it is
@@ -26,8 +26,8 @@ enum BootSector {
     }
   }
 
-  /// Decompresses the input. The exit status is ignored, because the cluster has no checksum and is
-  /// followed by other data.
+  /// Decompresses the input. The exit status is ignored, because a qcow2 cluster has no checksum
+  /// and is followed by other data.
   private static func output(of program: String, for input: [UInt8]) async -> [UInt8] {
     let result = try? await Subprocess.run(
       .name(program), arguments: ["-dc"], input: .array(input), output: .bytes(limit: 8 << 20),

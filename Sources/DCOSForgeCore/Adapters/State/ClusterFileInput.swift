@@ -63,7 +63,7 @@ package struct ClusterFileInput: Sendable {
       .read(bytes, file: name, baseDirectory: baseDirectory, locate: Self.locate)
   }
 
-  /// Resolves `..` lexically, as releases up to 0.1.0 do, or through symbolic links if no file
+  /// Resolves `..` lexically, as dcosforge up to 0.1.0 does, or through symbolic links if no file
   /// exists at the result.
   private static func locate(_ path: String) -> String {
     let normalized = path.normalizedPath

@@ -10,10 +10,10 @@ internal import SystemPackage
 
 /// An exclusive `flock` on a cluster's state directory, which ends when its process dies.
 package struct ClusterLock: ~Copyable {
-  /// The identity of this lock, as stored in the run's lease. A lease with a run's own origin is
-  /// from a dead run, because two cannot hold the same lock. The value is a digest of the kernel's
-  /// boot ID and the lock file's device and inode. Cloned machines share machine IDs, paths and
-  /// contents, but not these.
+  /// The identity of this lock, as stored in the run's lease. A run that finds a lease with its own
+  /// origin knows that the holder is dead, because two runs cannot hold the same lock. The value is
+  /// a digest of the kernel's boot ID and the lock file's device and inode. Cloned machines share
+  /// machine IDs, paths and contents, but not this digest.
   package let origin: String
   private let file: FileDescriptor
 

@@ -10,7 +10,7 @@ internal import SystemPackage
 
 /// A download with curl that resumes where an earlier attempt or run stopped. The data goes to
 /// `PATH.partial`, whose lock curl inherits, so a new run waits for any curl that a killed run left
-/// behind. `PATH.headers` belongs to the response that delivered the first byte.
+/// behind. `PATH.headers` has the HTTP headers of the response that delivered the first byte.
 struct Download: Sendable {
   let source: ArtifactSource
   /// The name of the file in error messages.
@@ -144,7 +144,7 @@ struct Download: Sendable {
     saveError(observed, room: DirectoryInfo(path: partial).room)
   }
 
-  /// Returns the error for a failed write. curl does not say why, so `room` detects a full disk.
+  /// Returns the error for a failed write. curl gives no cause, so `room` is the disk's free space.
   func saveError(_ observed: String, room: ByteCount?) -> ForgeError {
     let isFull = room.map { $0 < .mebibytes(1) } ?? false
     return ForgeError(

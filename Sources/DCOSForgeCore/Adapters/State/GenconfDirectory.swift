@@ -157,7 +157,7 @@ package struct GenconfDirectory: Sendable {
     )
   }
 
-  /// Returns the scripts that the parameters name, and any file that the text mentions as
+  /// Returns the scripts that `config`'s parameters name, and any file that it mentions as
   /// `genconf/NAME`, because the nodes have recorded those among the inputs to their configuration.
   private func named(in config: [UInt8]) -> [String] {
     let text = String(decoding: config, as: UTF8.self)

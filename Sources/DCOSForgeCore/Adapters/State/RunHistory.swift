@@ -6,7 +6,6 @@ import ForgeSupport
 internal import FoundationEssentials
 internal import Glibc
 
-/// The runs in a cluster's journal.
 package struct RunHistory: Sendable {
   package enum Ending: Hashable, Sendable {
     case ended(ExitStatus)
@@ -53,7 +52,7 @@ package struct RunHistory: Sendable {
 }
 
 extension RunHistory {
-  /// The most runs that an estimate uses, because older ones may belong to a different cluster.
+  /// The number of recent runs that predict a run's duration. Older ones may be another cluster's.
   private static let estimateRunCount = 10
 
   package func estimate(_ plan: Plan, of spec: ClusterSpec) -> RunEstimate? {

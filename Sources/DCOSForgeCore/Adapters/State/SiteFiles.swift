@@ -132,7 +132,7 @@ package struct SiteFiles: Sendable {
     return (hiddenCharacter(in: text) { !$0.isASCII } ?? lost, "export it again")
   }
 
-  /// Describes the first wanted character outside comments that is invisible or resembles ASCII.
+  /// Describes the first invisible or ASCII-like character outside comments that `isWanted` picks.
   private static func hiddenCharacter(in text: String, where isWanted: (Unicode.Scalar) -> Bool)
     -> String?
   {

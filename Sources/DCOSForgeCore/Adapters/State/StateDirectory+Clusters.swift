@@ -27,7 +27,7 @@ extension StateDirectory {
     }
   }
 
-  /// Returns the directory set to the cluster on the hypervisors of `spec`, or else to the first.
+  /// Returns a copy whose `cluster` is the number recorded for `spec`'s hypervisors, or else 1.
   package func selecting(_ spec: ClusterSpec) throws(ForgeError) -> StateDirectory {
     var directory = self
     let uris = spec.hypervisors.map(\.uri)
@@ -40,8 +40,8 @@ extension StateDirectory {
     return spec.hypervisors.map(\.uri).filter { !known.contains($0) }
   }
 
-  /// Records new hypervisors, given as host names by URI. A cluster that shares none with a
-  /// recorded one gets a copy of the first cluster's generations, which it has used so far.
+  /// Records new hypervisors, given as host names by URI. A cluster that shares no hypervisor with
+  /// a recorded cluster gets a copy of cluster 1's generations, which it has used so far.
   package func record(_ hostNames: [String: String], of spec: ClusterSpec) throws(ForgeError) {
     guard !hostNames.isEmpty else { return }
     let old = try entries()

@@ -17,7 +17,7 @@ extension StateDirectory {
   }
 
   /// Saves and returns the keys for the generations after `current`, without changing a generation.
-  /// known_hosts accepts both keys of each node, because the run may end with either VM.
+  /// known_hosts accepts each node's old and new key, because the run may end with either VM.
   package func nextKeys(
     for spec: ClusterSpec, past current: [NodeName: Int], sparing: Set<NodeName> = []
   ) throws(ForgeError) -> ClusterKeys {
@@ -37,7 +37,7 @@ extension StateDirectory {
   package func writeKnownHosts(
     of spec: ClusterSpec, keys: ClusterKeys, oldHostKeys: [NodeName: [UInt8]] = [:]
   ) throws(ForgeError) {
-    // An imported cluster uses the operator's own file, and may share its name with a created one.
+    // An imported cluster uses the operator's known_hosts, and may share its name with a built one.
     guard spec.imported == nil else { return }
     var known = ""
     for node in spec.nodes where node.existing?.login == nil && keys.missing[node.name] == nil {
@@ -175,8 +175,8 @@ extension StateDirectory {
     try? FileManager.default.removeItem(atPath: commitPath)
   }
 
-  /// Returns the generations in the commit file. A corrupt file counts as never committed, which is
-  /// safe because nothing acts on a change before the nodes' own files are updated.
+  /// Returns the generations in the file that commits a change for several nodes at once. A corrupt
+  /// file counts as absent, because nothing acts on a change before each node's own file has it.
   private func committedGenerations() throws(ForgeError) -> [NodeName: Int] {
     var counts: [NodeName: Int] = [:]
     for line in try text(of: commitPath)?.split(separator: "\n") ?? [] {

@@ -140,7 +140,7 @@ package struct DirectoryInfo {
     return room.map { $0 < size } == true ? "its file system is full" : nil
   }
 
-  /// Returns why a local libvirt could not create a pool here. A remote one is not checked.
+  /// Returns why a local libvirt could not create a pool at this path, or nil for a remote libvirt.
   package func obstacleToPool(of hypervisor: HypervisorSpec) -> String? {
     guard hypervisor.isLocal else { return nil }
     let isDenied = hypervisor.isSession && !isWritable

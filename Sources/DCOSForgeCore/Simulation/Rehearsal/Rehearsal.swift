@@ -113,7 +113,7 @@ package struct Rehearsal: Sendable {
   }
 
   /// Runs `up` with the scenario's faults and interruption, and then again. It starts with a
-  /// healthy cluster of `release` if that is given, and otherwise with none.
+  /// healthy cluster of the DC/OS version `release` if that is given, and otherwise with none.
   package func trial(_ scenario: Scenario, from release: DCOSVersion? = nil) -> SimulationRun {
     var driver = driver(scenario, from: release)
     driver.runUpTwice()

@@ -13,7 +13,7 @@ package struct SimulatedWorld: Sendable {
   struct Pool: Sendable {
     struct Volume: Sendable {
       var definition: VolumeDefinition
-      /// The content, stored only if uploaded from memory, so that guests can read their seeds.
+      /// The content, stored only if uploaded from memory, so that guests can read seed images.
       var content: [UInt8] = []
       /// Whether the node has since written to a copy of this volume on another hypervisor.
       var isOutdated = false
@@ -99,7 +99,7 @@ package struct SimulatedWorld: Sendable {
 
     var moment: Moment
     var kind: Kind
-    /// The node that scheduled the event. A later boot than `boot` cancels it.
+    /// The system disk of the node that scheduled the event. A boot after number `boot` cancels it.
     var disk: String?
     var boot = 0
     /// A sequence number that orders the events that are due at the same moment.
@@ -168,7 +168,7 @@ package struct SimulatedWorld: Sendable {
   var violation: String?
   /// The journal lines of all nodes, in chronological order.
   var journal: [JournalLine] = []
-  /// The clock groups to wake once the world's lock is released.
+  /// The groups of ``VirtualClock`` sleepers to wake once the world's lock is released.
   var groupsToWake: [Int] = []
 
   /// The cache of script output, which every world that starts from this one shares.

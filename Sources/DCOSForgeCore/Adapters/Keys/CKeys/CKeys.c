@@ -52,7 +52,7 @@ static int distrust(const struct stat *status, mode_t kind, unsigned forbidden) 
 
 int ckeys_open(const char *path, int flags, bool follows, unsigned forbidden, int *fd,
                int64_t *size) {
-  // Without O_NONBLOCK a FIFO would let the caller wait.
+  // Without O_NONBLOCK, opening a FIFO would block.
   *fd = open(path, flags | O_CLOEXEC | O_NONBLOCK | (follows ? 0 : O_NOFOLLOW), 0600);
   if (*fd < 0) return errno == ELOOP ? CKEYS_OTHER_KIND : errno;
   struct stat status;
@@ -77,7 +77,8 @@ int ckeys_make_folder(const char *path) {
   return 0;
 }
 
-// A private group has the owner's number, or is the owner's primary group and has no other member.
+// Returns whether the file's group stands for its owner alone: it has the owner's numeric ID, or it
+// is the owner's primary group, with the same name and no other member.
 static bool is_private_group(const struct stat *status) {
   if (status->st_gid == status->st_uid) return true;
   char user_text[4096], group_text[4096];
@@ -91,9 +92,10 @@ static bool is_private_group(const struct stat *status) {
   return strcmp(group.gr_name, user.pw_name) == 0;
 }
 
-// Who may change a folder above can put another one in the place of ours: as OpenSSH has it, nobody
-// else may. A sticky folder keeps ours in its place; a private group is the owner; and who called
-// sudo is as good as root.
+// Returns why an ancestor directory cannot be trusted, or 0. Anyone who can write to it could
+// replace the private directory, so, as in OpenSSH, only this user and root may. There are three
+// exceptions: a sticky directory protects its entries, a private group counts as its owner, and the
+// user who invoked sudo counts as root.
 static int distrust_above(const struct stat *status) {
   const char *caller = geteuid() == 0 ? getenv("SUDO_UID") : NULL;
   struct stat seen = *status;

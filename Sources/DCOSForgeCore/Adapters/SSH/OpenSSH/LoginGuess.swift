@@ -2,8 +2,8 @@ package import ForgeModel
 
 /// A guess of how to log in to a cluster's other nodes, from the login to the first. Mesos
 /// identifies nodes by address, so the ssh_config settings for the first node's alias do not apply
-/// to the others. Those settings, and the user and port from the command line, yield to any that
-/// the ssh_config has for a node.
+/// to the others. The guess copies those settings, and the user and port from the command line,
+/// except where the ssh_config has a node's own.
 package struct LoginGuess: Sendable {
   /// The login with all guessed settings and an empty host.
   package private(set) var common: OperatorLogin

@@ -6,7 +6,7 @@ import SystemPackage
 
 /// The operator's `ssh`: its configuration, host keys and error messages.
 package enum OpenSSH {
-  /// Returns `-o` arguments for `more`, and to make `ssh` only run a command and never prompt.
+  /// Returns `-o` arguments for the settings in `more` and for running a command without prompts.
   static func options(_ more: [String]) -> [String] {
     let always = [
       "BatchMode=yes", "ClearAllForwardings=yes", "ForwardAgent=no", "ForwardX11=no",
@@ -131,8 +131,8 @@ package enum OpenSSH {
     said.contains("exchange_identification") || said.contains("Connection closed by UNKNOWN")
   }
 
-  /// Returns an error if the sshd of the node or its jump host drops connections on purpose. It
-  /// takes `-v`, which `ssh` passes on to the jump host's `ssh`, to see sshd's notice.
+  /// Returns an error if the sshd of the node or its jump host drops connections on purpose. Only
+  /// `ssh -v` shows sshd's notice; `ssh` passes that option on to the jump host's `ssh`.
   static func throttling(of endpoint: NodeEndpoint, login: [String]) async -> ForgeError? {
     guard let said = try? await run(["-v", "-S", "none"] + login + ["true"]).error,
       said.contains(SSHPenalty.notice)

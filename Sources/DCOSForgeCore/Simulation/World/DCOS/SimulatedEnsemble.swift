@@ -34,8 +34,8 @@ package struct SimulatedEnsemble: Sendable {
   package internal(set) var drained: Set<IPv4Address> = []
   /// The drained agents that are still in Mesos's `DRAINING` state.
   var draining: Set<IPv4Address> = []
-  /// The system disk and ID number of every agent that Mesos has admitted, by agent ID. One that
-  /// Mesos neither lists nor has marked gone is unreachable.
+  /// Each agent that Mesos has admitted, by ID: its system disk and the counter in that ID. An
+  /// agent that Mesos neither lists nor has marked gone is unreachable.
   var admitted: [String: (disk: String, number: Int)] = [:]
   /// The unreachable agents that the leader has marked gone in its registry. It still treats them
   /// as in transition, and rejects a second request (MESOS-9545).

@@ -4,7 +4,7 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// Every input of a node's health report except the time, which serves as its cache key.
+/// Every input of a node's health report except the time. This value is the report's cache key.
 struct SimulatedHealth: Hashable {
   /// The JSON that a fault substitutes for the node's health records of one kind.
   private struct Override: Hashable {
@@ -133,7 +133,7 @@ struct SimulatedHealth: Hashable {
     var records: [HealthReport.Record] = []
     if let zooKeeper { records.append(.zooKeeper(zooKeeper)) }
     if hasEmptyReplica { records.append(.emptyReplica) }
-    // dcos-net answers for ready.spartan itself, also while the masters have no leader.
+    // The DNS check's name, ready.spartan, resolves in dcos-net even without a Mesos leader.
     let resolves = (isHealthy || hasLostLeader) && !failed.contains(.dnsForwarder)
     records.append(
       .outcome(.dns, .init(status: resolves ? 0 : 9, text: resolves ? "127.0.0.1" : "")))

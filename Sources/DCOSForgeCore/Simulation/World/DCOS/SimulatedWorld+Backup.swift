@@ -14,7 +14,6 @@ package struct SimulatedData: Hashable, Sendable {
   var isEmpty: Bool { epoch == 0 && members.isEmpty }
 }
 
-/// The backup, restore and repair of ZooKeeper's data.
 extension SimulatedWorld {
   private static let restoreFence = "dcosforge: a restore is in progress"
 
@@ -137,7 +136,7 @@ extension SimulatedWorld {
       }
     case .resume:
       node.isFenced = false
-      // A real unit repeats this line at each start, so it is recent only while the fence stands.
+      // A real unit logs that a restore blocks it only while that lasts, so replace those lines.
       for index in journal.indices
       where journal[index].node == node.name && journal[index].text == Self.restoreFence {
         journal[index].text = "Starting"
@@ -158,7 +157,7 @@ extension SimulatedWorld {
     machines[disk] = node
     change(.changed(node.name, "restore \(part.rawValue)"))
     if stops { membershipChanged() }
-    // Its timer may fire at any moment, and from 2.2 on nothing else starts it again.
+    // A timer may start this unit while DC/OS is down. From DC/OS 2.2 on, nothing else restarts it.
     if stops, DCOSVersion(release(of: node)).map({ $0 >= DCOSVersion(2, 2, 0) }) == true {
       setOutage(.failed, of: "dcos-cockroachdb-config-change.service", on: disk)
     }

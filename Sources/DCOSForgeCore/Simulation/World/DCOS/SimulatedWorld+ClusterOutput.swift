@@ -3,7 +3,6 @@ import ForgeModel
 import ForgeNodeProtocol
 import FoundationEssentials
 
-/// A node's responses to queries about the cluster.
 extension SimulatedWorld {
   private struct Answer: Hashable {
     var kind: ClusterQuery.Request.Kind
@@ -90,7 +89,7 @@ extension SimulatedWorld {
         + reservedResources(of: node.name) + "}")
   }
 
-  /// Returns the JSON member in which both the agent and the leader list its persistent volumes.
+  /// Returns the JSON member that lists an agent's persistent volumes, on the agent and the leader.
   func reservedResources(of agent: NodeName?, listedAs id: String? = nil) -> String {
     let volumes = persistentVolumes(on: agent, listedAs: id).map {
       #"{"name":"disk","disk":{"persistence":{"id":"\#($0)"}}}"#

@@ -12,7 +12,7 @@ extension SimulatedWorld {
     let delay = node.draw.duration(in: timings.generate)
     node.generation = (wanted, now.advanced(by: delay))
     node.generationFailure = nil
-    // If there are no nodes to upgrade, the directory that the container serves is recreated.
+    // Without nodes to upgrade, the installer recreates the directory that nginx serves.
     if wanted.releases.isEmpty {
       node.generated = nil
       node.serving = nil

@@ -3,7 +3,6 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// The output of the node scripts that read the ZooKeeper quorum and the node's health.
 extension SimulatedWorld {
   // MARK: quorum
 

@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 
-/// The masters' API, after `src/master/http.cpp` and `registrar.cpp` in Mesos 1.9.0 and 1.11.0.
+/// The masters' API, based on `src/master/http.cpp` and `registrar.cpp` in Mesos 1.9.0 and 1.11.0.
 extension SimulatedWorld {
   typealias OperatorAnswer = (http: Int, text: String)
 
@@ -14,7 +14,7 @@ extension SimulatedWorld {
   /// The time after which a leader declares a silent agent unreachable: 20 pings of 15 s.
   private static let pingTimeout = Duration.seconds(300)
 
-  /// Every agent's start time, in Unix time. Only whether it registered before or after is modeled.
+  /// Every agent's start, in Unix seconds. It matters only whether a registration is before it.
   static let agentStartTime = 1_800_000_000
 
   // MARK: masters

@@ -4,7 +4,7 @@ import ForgeNodeProtocol
 
 /// Mesos's replicated log and agent checkpoints, and their repair.
 extension SimulatedWorld {
-  /// Whether fewer than a quorum of masters have a replica, so that an empty one cannot catch up.
+  /// Whether too few masters have Mesos's log for a quorum, so that an empty copy cannot catch up.
   var isLogLost: Bool {
     let lost = faults.count { if case .replicaLost = $0 { true } else { false } }
     return lost > 0 && ensemble.members.count - lost < ensemble.quorum

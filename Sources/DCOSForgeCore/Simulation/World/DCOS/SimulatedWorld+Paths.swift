@@ -64,8 +64,8 @@ extension SimulatedWorld {
 
   // MARK: Mesos
 
-  /// Returns whether the master can reach a quorum of the log's replicas. Both directions must be
-  /// open, because libprocess sends its replies over a separate connection.
+  /// Returns whether the master can reach a quorum of the replicas of Mesos's log. Both directions
+  /// must be open, because Mesos's libprocess sends its replies over a separate connection.
   func canWriteLog(_ master: IPv4Address, replicas: [IPv4Address]) -> Bool {
     replicas.count { isOpen(master, $0, 5050) && isOpen($0, master, 5050) } >= ensemble.quorum
   }

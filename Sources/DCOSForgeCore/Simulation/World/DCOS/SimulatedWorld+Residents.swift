@@ -67,11 +67,11 @@ extension SimulatedWorld {
 
   // MARK: Marathon's reactions
 
-  /// Applies an accepted call to the agent's tasks. `isListed` is false if it was unreachable.
+  /// Applies a Mesos call to the agent's tasks. `isListed` is false if the agent was unreachable.
   mutating func endResidentTasks(after call: OperatorCall, isListed: Bool, on master: SimulatedNode)
   {
     let version = DCOSVersion(release(of: master)) ?? .default
-    // DC/OS 1.12.5 and 1.13.5 have the fix of MESOS-9545.
+    // The fix of MESOS-9545, which reports such tasks as gone, is in DC/OS 1.12.5 and from 1.13.5.
     let reportsUnreachableTasks =
       version >= DCOSVersion(1, 13, 5) || version == DCOSVersion(1, 12, 5)
     // Marathon ignores updates for a task that has ended (`Task.scala`).

@@ -76,7 +76,7 @@ extension SimulatedWorld {
     let outages = outages(on: node)
     return Dictionary(
       uniqueKeysWithValues: outages.map { name, outage in
-        // A stop kills dcos-net, and a JVM exits with 143.
+        // When stopped, dcos-net dies of SIGKILL (9), and Marathon's JVM exits with 143.
         let status = ["dcos-net.service": 9, "dcos-marathon.service": 143][name]
         let state =
           switch outage.kind {

@@ -4,7 +4,6 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// The upgrade of DC/OS on running nodes.
 extension SimulatedWorld {
   private func served(for upgrade: Upgrade) -> SimulatedNode.Generated? {
     served(at: upgrade.bootstrapURL).flatMap { $0.inputs == upgrade.inputs ? $0 : nil }

@@ -71,12 +71,12 @@ package enum Fault: Hashable, Sendable {
   case neverHealthy(NodeName)
   /// A component whose units stop and whose ports refuse connections.
   case componentFails(NodeName, HealthComponent)
-  /// A replacement for the health script's line with this `record` field. An empty `json` omits the
-  /// line, as when a check hangs.
+  /// A replacement for the health script's JSON line whose `record` field has this value. An empty
+  /// `json` omits the line, as when a check hangs.
   case reports(NodeName, record: String, json: String)
   /// A node that prints only this many health records before the query times out.
   case answersSlowly(NodeName, records: Int)
-  /// A single call of the operator API that the Mesos leader rejects.
+  /// A single call of Mesos's operator API that the leader rejects.
   case callRefused
   /// A disconnected Marathon that acknowledges no status updates, so that no drain can finish.
   case schedulerDisconnected
@@ -200,7 +200,6 @@ extension NodeTask {
   }
 }
 
-/// The faults to inject into one simulated world.
 package struct FaultPlan: Hashable, Sendable, ExpressibleByArrayLiteral {
   /// The faults that have not been triggered yet, and those that stay in effect afterward.
   package var faults: [Fault]

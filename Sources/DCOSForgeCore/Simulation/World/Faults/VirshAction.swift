@@ -2,7 +2,7 @@ import ForgeModel
 
 /// A change that an operator can make to a VM with libvirt's own tools.
 package enum VirshAction: CaseIterable, Sendable {
-  /// An external snapshot, which puts an overlay on each disk.
+  /// An external snapshot, which puts a qcow2 overlay on each disk.
   case snapshot
   case snapshotAndUndefine
   case save
@@ -10,7 +10,7 @@ package enum VirshAction: CaseIterable, Sendable {
   /// hypervisor, no copy is left behind.
   case migrate
   case migrateAndUndefine
-  /// The procedure in `docs/hosts.md`, with the first other hypervisor that has the pool as target.
+  /// A migration as in `docs/hosts.md`, to the first other hypervisor that has the pool.
   case move
   /// A clone that runs while the VM is off.
   case clone

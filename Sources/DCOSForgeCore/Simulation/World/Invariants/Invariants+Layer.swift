@@ -1,9 +1,8 @@
 import ForgeModel
 
-/// The invariants for prepared layers and other backing volumes.
 extension InvariantState {
-  /// Returns a violation if a disk is created on a layer that is unfinished or still attached to
-  /// its builder, or if a backing volume in use is deleted or booted.
+  /// Returns a violation if a disk is created on a prepared layer that is unfinished or still
+  /// attached to the VM that builds it, or if a backing volume in use is deleted or booted.
   mutating func layer(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     switch verb {
     case "create-volume":

@@ -4,7 +4,7 @@ import ForgePlanning
 /// The invariants that a run loses nothing that the operator did not see and agree to. The actual
 /// losses are derived from the simulated world, never from a plan.
 extension InvariantState {
-  /// Records the disks and hand-attached devices of a used VM, so that their loss can be detected.
+  /// Records a booted VM's disks and hand-attached devices, so that their loss can be detected.
   mutating func recordDisksAndDevices(of domain: SimulatedWorld.Domain, in world: SimulatedWorld) {
     guard domain.record.metadata?.hasCompletedFirstBoot == true, let definition = domain.definition,
       domain.record.metadata?.isLayerBuilder == false

@@ -55,7 +55,8 @@ extension InvariantState {
     Set(world.leases.values.lazy.map(\.lease).filter { $0.cluster == spec.name }.map(\.uuid))
   }
 
-  /// Returns a violation if a new master gives one of three or more open hypervisors a majority.
+  /// Returns a violation if a new master puts most masters on one hypervisor, although three or
+  /// more hypervisors accept new VMs.
   func checkMasterSpread(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     guard verb == "define-domain", spec.hypervisors.count(where: { !$0.isClosed }) > 2,
       let made = world.domains.named(object)?.record, made.metadata?.role == .master

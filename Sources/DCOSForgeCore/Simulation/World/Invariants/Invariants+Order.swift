@@ -5,7 +5,7 @@ import ForgePorts
 
 /// The invariants about the order of operations, and about those that may happen only once.
 extension InvariantState {
-  /// The longest time from all members serving to the quorum's verification: one polling interval.
+  /// The most time since all masters served at which the quorum gate may open: one poll interval.
   static let maximumQuorumAge = Duration.seconds(5)
 
   /// Returns a violation if an agent is installed before this run has verified the current quorum.
@@ -86,7 +86,7 @@ extension InvariantState {
         }
       }
     }
-    // The generation of an erased disk is used again after an undo or `disks delete`.
+    // An erased disk's generation is used again after `wipe --undo` or `disks delete`.
     if verb == "delete-volume", act == .destroy || !replacedNodes.isEmpty,
       identity.isNodeDisk(object), let owner = node(of: object)
     {
@@ -94,7 +94,7 @@ extension InvariantState {
       erasedDisks.insert(SimulatedWorld.key(object, on: hypervisor))
       installing.remove(SimulatedWorld.key(object, on: hypervisor))
     }
-    // A snapshot may be older than the installation.
+    // A snapshot may predate DC/OS's installation, so the installer may run again after a revert.
     if verb == "revert-domain",
       let disk = world.domains.named(String(object.prefix { $0 != " " }))?.disk
     {

@@ -2,7 +2,7 @@ import ForgeModel
 import ForgePlanning
 
 extension InvariantState {
-  /// Returns a violation if a reimage loses a data disk or the checkpoint, or marks the agent gone.
+  /// Returns a violation if a reimage loses a data disk or the agent's ID, or marks the agent gone.
   mutating func reimage(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
     switch event.kind {
     case .powerOff(let name) where reimaging.contains(name):

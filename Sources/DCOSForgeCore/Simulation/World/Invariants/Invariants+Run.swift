@@ -71,7 +71,7 @@ extension InvariantState {
     else {
       return nil
     }
-    // A wipe leaves an agent alone whose own wipe is unfinished.
+    // A wipe ignores an agent that it does not name and whose earlier wipe is unfinished.
     let spared = spec.nodes.filter { node in
       guard case .wipe(let named) = act, node.role.isAgent, !named.contains(node.name) else {
         return false

@@ -7,7 +7,7 @@ import ForgePorts
 
 /// The invariants that an upgrade of DC/OS follows the right order and causes no outage.
 extension InvariantState {
-  /// The greatest age of a run's view of the nodes. It may have missed a more recent failure.
+  /// The greatest age of a run's view of the nodes. The run may have missed a more recent failure.
   private static let maximumObservationAge = Duration.seconds(60)
 
   /// Returns a violation unless the masters are upgraded one at a time, and before any agent.
@@ -32,7 +32,7 @@ extension InvariantState {
     return "upgrade: \(name) gets DC/OS \(wanted) although a master has led with \(led)"
   }
 
-  /// Returns a violation if a master is stopped while another is down, unless that one just failed.
+  /// Returns a violation if a master is stopped while another is down, unless a fault was recent.
   private func checkOtherMastersServing(of name: NodeName, _ world: SimulatedWorld) -> String? {
     guard world.now.since(lastDisturbance) > Self.maximumObservationAge else { return nil }
     let down = spec.nodes(.master).first { master in

@@ -15,7 +15,7 @@ package final class Invariants: Sendable {
     /// An `up` of some nodes, or one that ends before its health check.
     case partialUp
     case wipe(Set<NodeName>)
-    /// A return of these nodes to their earlier disks.
+    /// A `wipe --undo`, which returns these nodes to their earlier disks.
     case undo(Set<NodeName>)
     /// A replacement of these agents' system disks that keeps their data disks.
     case reimage(Set<NodeName>)
@@ -123,8 +123,8 @@ package struct InvariantState: Sendable {
   let nodesByDomain: [String: NodeSpec]
 
   private(set) var act = Invariants.Act.up(changing: nil)
-  /// The nodes that a wipe has begun to recreate. They stay until the cluster is healthy, because
-  /// the next `up` resumes an unfinished wipe.
+  /// The nodes that a wipe has begun to recreate. They stay in this set until the cluster is
+  /// healthy, because the next `up` resumes an unfinished wipe.
   private(set) var wipingNodes: Set<NodeName> = []
   /// The agents that `wipe --keep-data-disks` has begun to reimage, until they have rejoined.
   private(set) var reimaging: Set<NodeName> = []
@@ -235,7 +235,7 @@ package struct InvariantState: Sendable {
     world.domains.named("\(spec.name)-\(node)")
   }
 
-  /// Returns the object of `HYPERVISOR:OBJECT`, and stores the first part in ``hypervisor``.
+  /// Splits `HYPERVISOR:OBJECT`: returns `OBJECT`, and stores `HYPERVISOR` in ``hypervisor``.
   mutating func splittingOffHypervisor(_ object: String) -> String {
     let colon = object.utf8.firstIndex(of: UInt8(ascii: ":"))
     hypervisor = colon.map { String(object[..<$0]) } ?? ""

@@ -42,7 +42,7 @@ package struct SimulatedNode: Sendable {
   /// Whether the VM is on, from the start of its boot.
   package internal(set) var isUp = false
   package internal(set) var boots = 0
-  /// The text that faults have printed in all boots, because libvirt appends to the same log.
+  /// The console text that faults have printed. It spans all boots, as libvirt's console log does.
   var console = ""
   package internal(set) var isListening = false
   /// Whether the power was cut during the first boot. The files that cloud-init writes only once
@@ -85,7 +85,7 @@ package struct SimulatedNode: Sendable {
   package internal(set) var runsZooKeeper = false
   /// Whether the agent has registered with a Mesos master under its current ID.
   var hasRegistered = false
-  /// A count of the agent's new IDs. `taskNumber` increases when it loses its tasks.
+  /// The counter in the agent's Mesos ID. `taskNumber` increases when the agent loses its tasks.
   var agentNumber = 0
   var taskNumber = 0
   var isGone = false
@@ -99,10 +99,10 @@ package struct SimulatedNode: Sendable {
 
   /// The member states that the node's Exhibitor saw at its last poll.
   var exhibitorView: [SimulatedEnsemble.Member] = []
-  /// The inputs that DC/OS was installed from, one per line, or nil on a fresh disk.
+  /// The record of the DC/OS version and other installer inputs, one per line; nil on a fresh disk.
   package internal(set) var installedFrom: String?
   var hasRecord = true
-  /// The outdated record of the inputs, if DC/OS was changed outside dcosforge.
+  /// The outdated `installedFrom` that the node reports after DC/OS was changed outside dcosforge.
   var staleRecord: String?
   /// The configuration files of the node's installation.
   var genconf: [String: [UInt8]] = [:]
@@ -110,7 +110,7 @@ package struct SimulatedNode: Sendable {
   var stagedData: SimulatedData?
   /// The ZooKeeper data that restores and repairs have set aside.
   package internal(set) var replacedData: [String] = []
-  /// Whether a restore keeps ZooKeeper from starting, or a reimage the Mesos agent.
+  /// Whether a restore keeps ZooKeeper from starting, or a reimage keeps the Mesos agent down.
   var isFenced = false
   /// The lease, which a master stores if the cluster was imported.
   var lease: Lease?
@@ -130,7 +130,7 @@ package struct SimulatedNode: Sendable {
   var unfinishedChange: String?
   /// The agent ID and the running tasks that were saved before an upgrade, one per line.
   var notedTasks = ""
-  /// The inputs of the upgrades whose packages the node has downloaded.
+  /// The upgrades whose packages the node has downloaded, each in the form of `installedFrom`.
   var fetched: Set<String> = []
   /// The addresses in the `master_list` of the node's installation.
   var masters: [IPv4Address] = []
@@ -141,7 +141,7 @@ package struct SimulatedNode: Sendable {
 
   /// The number of commands and file transfers that have started.
   package internal(set) var commandCount = 0
-  /// The clock group in which tasks wait for an event on this node, to be woken together.
+  /// The ID of the ``VirtualClock`` sleepers that an event on this node wakes together.
   let group: Int
   var draw: SeededGenerator
 

@@ -3,7 +3,7 @@ import ForgeNodeProtocol
 
 /// Changes to a node's authorized keys and DNS resolvers.
 extension SimulatedWorld {
-  /// The new content of one file that a script replaces. A run can be killed between any two.
+  /// The new content of one file that a script replaces. A run can be killed between two files.
   enum Setting: Sendable {
     case keyRecord([String])
     case keyFile(KeyEdit)

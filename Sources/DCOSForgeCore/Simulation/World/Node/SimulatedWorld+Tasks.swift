@@ -3,7 +3,6 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// The duration and the effects of node tasks.
 extension SimulatedWorld {
   enum TaskStep: Sendable {
     case work(Duration, Effect)

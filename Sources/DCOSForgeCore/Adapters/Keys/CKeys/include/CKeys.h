@@ -1,4 +1,4 @@
-// What private files need of the system. Every function returns 0 or an errno.
+// The system calls for private files. Every function returns 0, an errno or a `CKEYS_` code below.
 #pragma once
 
 #include <stdbool.h>
@@ -7,27 +7,27 @@
 
 #define CKEYS_MUST_USE __attribute__((warn_unused_result))
 
-// Replaces a file as a whole: temporary name beside it, mode 0600, fsync, rename, fsync of the
-// folder. Unless it `replaces`, a file that is there stays, which is no error.
+// Writes `path` atomically with mode 0600, by way of the file `temporary`, and syncs it and its
+// directory `folder`. Unless `replaces` is true, an existing file stays, which is not an error.
 CKEYS_MUST_USE int ckeys_replace_file(const char *path, const char *temporary, const char *folder,
                                       const uint8_t *bytes, size_t count, bool replaces);
-// What makes a file or folder unfit to be trusted, as OpenSSH has it; never an errno.
+// The reasons not to trust a file or directory, as in OpenSSH. They are negative, unlike an errno.
 enum {
-  // No regular file (or no folder), or a symbolic link.
+  // It is a symbolic link, or otherwise not the expected regular file or directory.
   CKEYS_OTHER_KIND = -1,
   // It belongs to neither this user nor root.
   CKEYS_OTHER_OWNER = -2,
   // Group or others have one of the forbidden permissions.
   CKEYS_OPEN_TO_OTHERS = -3,
 };
-// Opens a file that is trusted, never waiting: a link in its last part is followed only when asked,
-// and `forbidden` are permission bits that it must not have. With O_CREAT it is made with 0600.
+// Opens a trusted file without blocking. A symbolic link at `path` is followed only if `follows` is
+// true. `forbidden` are the permission bits that the file must not have. O_CREAT uses mode 0600.
 CKEYS_MUST_USE int ckeys_open(const char *path, int flags, bool follows, unsigned forbidden,
                               int *fd, int64_t *size);
-// Makes a folder with mode 0700, and those above it, unless they are there.
+// Creates a directory and its missing parents, with mode 0700.
 CKEYS_MUST_USE int ckeys_make_folder(const char *path);
-// Whether a folder and all above it can be trusted. `seen`, of PATH_MAX bytes, names the one that
-// was looked at last.
+// Checks that a directory and all its ancestors can be trusted. `seen`, a buffer of PATH_MAX bytes,
+// receives the path that was checked last.
 CKEYS_MUST_USE int ckeys_check_folder(const char *path, char *seen);
-// The same for a folder in which a private one is to be made.
+// Checks like `ckeys_check_folder` an existing directory in which a private one is to be created.
 CKEYS_MUST_USE int ckeys_check_parent(const char *path, char *seen);
