@@ -41,7 +41,7 @@ ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SS
 SCENARIOS = $(basename $(notdir $(wildcard lab/scenarios/*.sh)))
 LAB_RUN = DCOSFORGE=.build/$(CONFIG)/dcosforge lab/run
 
-# For `--version`. A source archive has the commit in Commit.c instead.
+# The commit that `dcosforge --version` prints. A source archive has it in Commit.c instead.
 COMMIT = $(shell git describe --always --dirty --exclude='*' --abbrev=12 2>/dev/null)
 
 # $(call install,PACKAGES): installs and lists the Debian packages that are missing, if any.

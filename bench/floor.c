@@ -86,7 +86,8 @@ static void begin(struct host *host, uint32_t address, int epoll) {
   libssh2_session_method_pref(host->session, LIBSSH2_METHOD_CRYPT_SC, "aes128-ctr");
 }
 
-// One step; 0 when it is done.
+// Continues the host's current step. Returns 0 when it is done, or else an error code,
+// which is LIBSSH2_ERROR_EAGAIN if it has to wait.
 static int advance(struct host *host) {
   char buffer[32768];
   size_t count;

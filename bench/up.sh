@@ -13,9 +13,9 @@ source "$LAB_SOURCE/lib/scenario.sh"
 # shellcheck source=lab/lib/by-hand.sh
 source "$LAB_SOURCE/lib/by-hand.sh"
 
-# The cluster of lab/dcosforge.yaml: no spare machine, and no login.
+# The cluster of lab/dcosforge.yaml: no spare machine, and DC/OS's login is off.
 created=("$bootstrap" "${masters[@]}" "${agents[@]}") oauth_enabled=false
-# One login per node, as dcosforge has.
+# All commands to a node share one SSH connection, as dcosforge's do.
 ssh_options=(-o ControlMaster=auto -o ControlPath="$work/%h" -o ControlPersist=5m)
 
 bring_up() {
@@ -36,24 +36,26 @@ is_healthy() {
 
 await_node() { until_true "$limit" is_healthy "$1"; }
 
-# await_health SECONDS ADDRESS...
+# await_health SECONDS ADDRESS...: waits up to SECONDS for these nodes to be healthy, and as long
+# again for the whole cluster to serve.
 await_health() {
   local limit=$1
   on_each "the nodes pass their checks" await_node "${@:2}"
   expect 0 "the agents are active, and Marathon responds" until_true "$limit" all_serve
 }
 
-# Like `marathon`, without the search for Mesos's leader.
+# Like `marathon` in lab/lib/workload.sh, but asks the first master instead of finding the leader.
 ask_marathon() { http "${@:2}" "http://${masters[0]}:8080/v2/$1"; }
 
-# create_trial ADDRESS: the app of dcosforge's trial. A lost response may have hidden a success.
+# create_trial ADDRESS: creates an app like dcosforge's trial on that agent. An app that exists
+# counts too, because the response to an earlier attempt may have been lost.
 create_trial() {
   ask_marathon apps -H 'Content-Type: application/json' -d '{"id": "/trial-'"$1"'",
     "cmd": "sleep 3600", "cpus": 0.01, "mem": 32, "portDefinitions": [],
     "constraints": [["hostname", "CLUSTER", "'"$1"'"]]}' || ask_marathon "apps/trial-$1"
 }
 
-# trials_run COUNT
+# trials_run COUNT: whether exactly that many trial apps have a running task.
 trials_run() {
   [ "$(ask_marathon 'apps?id=/trial-' |
     json "[sum(app['tasksRunning'] > 0 for app in doc['apps'])]")" = "$1" ]
@@ -75,7 +77,8 @@ run_trial() {
   expect 0 "the trial tasks have ended" until_true 60 nothing_deploys
 }
 
-# retire_agent ADDRESS: Mesos keeps offering an agent that vanishes with its connection open.
+# retire_agent ADDRESS: shuts the Mesos agent down, then deletes its VM and disks. Mesos would keep
+# offering an agent that vanished with its connection open.
 retire_agent() {
   local ssh_options=() # a shared connection would outlive the VM
   as_root "$1" 'systemctl kill -s SIGUSR1 dcos-mesos-slave; systemctl stop dcos-mesos-slave'

@@ -1,4 +1,4 @@
-# The seed's seven nodes in the lab, or fewer. `lab/lab run` sets the variables; the sizes suit
+# The lab's cluster, of seven nodes or fewer. `lab/lab run` sets the variables; the sizes suit
 # the lab, not DC/OS: a real node needs 8 GiB and more.
 version: 1
 cluster: dcos-lab

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Foundation; glibc 2.35. */
+/* Foundation calls these two, whose current symbol versions need glibc 2.35. */
 double hypot(double x, double y) { return cabs(CMPLX(x, y)); }
 
 float hypotf(float x, float y) { return cabsf(CMPLXF(x, y)); }
 
-/* libstdc++; glibc 2.36, which aborts in the same case. */
+/* libstdc++ calls this. glibc has it from 2.36 on, and also aborts if it gets no entropy. */
 uint32_t arc4random(void) {
   uint32_t value;
   if (getentropy(&value, sizeof value) != 0) abort();

@@ -8,7 +8,8 @@ base_folder() {
   local image=$LAB_SOURCE/image
   printf '%s/base-%s\n' "$LAB_CACHE" "$(hash_files "$image"/{base,download,jars,lib.sh,packages})"
 }
-# guest_hash [DIRECTORY]: hashes the regular guest's recipe, and a directory that builds on it.
+# guest_hash [DIRECTORY]: hashes the files that build the regular guest image, and with them the
+# DIRECTORY of a variant such as image/stock.
 guest_hash() {
   local part parts=()
   for part in "$LAB_SOURCE"/image/*; do [ -e "$part/build" ] || parts+=("$part"); done
@@ -88,7 +89,7 @@ artifact_build() {
   say "built ${folder##*/} in $((SECONDS - started)) s"
 }
 
-# The guests are Debian 12, whatever the host is.
+# Builds the stand-in release from Debian 12's packages: the guests run that, whatever the host is.
 artifact_release() {
   [ "$(release_variant)" != realistic ] || set -- "$@" --realistic
   "$LAB_SOURCE/lib/with-apt" bookworm "$LAB_SOURCE/release/build" "$@"

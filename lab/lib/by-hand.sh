@@ -19,7 +19,8 @@ oauth_enabled=true
 # as_root ADDRESS SCRIPT: runs it with `set -ex`, so that the VM's log shows each command.
 as_root() { over_ssh "$1" "set -ex; $2"; }
 
-# on_each TEXT FUNCTION ADDRESS...: runs in parallel. Avoids `expect`, which turns errexit off.
+# on_each TEXT FUNCTION ADDRESS...: calls the function for all addresses in parallel, and reports
+# the result as TEXT. It does not use `expect`, which would turn errexit off in the function.
 on_each() {
   local address log failed='' began=$SECONDS
   local -A pids=()
@@ -83,7 +84,7 @@ END
 
 mac_of() { printf '52:54:00:01:01:%02x\n' "${1##*.}"; }
 
-# make_seed ADDRESS NAME
+# make_seed ADDRESS NAME: writes NAME.iso, from which cloud-init sets the VM's network and keys.
 make_seed() {
   local seed=$work/$2 address name hosts='127.0.0.1 localhost\n::1 localhost\n'
   for address in "${created[@]}"; do
@@ -122,13 +123,13 @@ END
   xorriso -as mkisofs -quiet -V cidata -J -r -o "$by_hand/$2.iso" "$seed"
 }
 
-# domain_xml ADDRESS NAME
+# domain_xml ADDRESS NAME: prints libvirt's definition of that VM.
 domain_xml() {
   local type=kvm cpu="<cpu mode='host-passthrough'/>" memory=768 arguments
   arguments=$(sed -n 's/^ *kernel_arguments: "\(.*\)"$/\1/p' "$(release_cluster_file)")
   [[ $2 != lxzk* ]] || memory=1024
   if [ "$DCOSFORGE_LAB_ACCELERATOR" != kvm ]; then
-    # QEMU emulates fast string instructions byte by byte.
+    # Hide the CPU's fast string instructions (erms, fsrm), which QEMU emulates byte by byte.
     type=qemu cpu="<cpu mode='maximum'>
     <feature policy='disable' name='erms'/><feature policy='disable' name='fsrm'/></cpu>"
   fi
@@ -182,7 +183,8 @@ boot_machine() {
   until_true 480 as_root "$1" true
 }
 
-# prepare_machine ADDRESS CHRONY-LINES PACKAGES
+# prepare_machine ADDRESS CHRONY-LINES PACKAGES: appends the lines to chrony.conf, turns SELinux's
+# enforcement and firewalld off, and installs Docker and the packages.
 prepare_machine() {
   as_root "$1" "printf '$2' >>/etc/chrony.conf
     systemctl restart chronyd
@@ -232,7 +234,7 @@ set_up_machine() {
   esac
 }
 
-# install_dcos ADDRESS ROLE
+# install_dcos ADDRESS ROLE: runs dcos_install.sh on that machine; ROLE is `master` or `slave`.
 install_dcos() {
   as_root "$1" "groupadd -f nogroup
     mkdir /tmp/dcos

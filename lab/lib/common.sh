@@ -15,13 +15,13 @@ die() {
   exit 1
 }
 
-# `down` deletes the state directory, so it must be empty or have the lab's marker.
+# Whether $LAB_STATE is empty or has the lab's marker file. It must be, because `down` deletes it.
 state_is_ours() {
   [ -e "$LAB_MARKER" ] || [ -z "$(find "$LAB_STATE" -mindepth 1 ! -name lock -print -quit)" ]
 }
 
-# Creating namespaces, mounts or device files needs root. The directories are resolved before sudo,
-# so that they remain the caller's.
+# Reruns the script with sudo unless it is root: namespaces, mounts and device files need that. The
+# lab's and the cache's paths are passed on, so that they remain the caller's and not root's.
 require_root() {
   [ "$(id -u)" -eq 0 ] && return 0
   command -v sudo >/dev/null || die "must run as root, and sudo is not installed"
@@ -58,8 +58,8 @@ require_supported_host() {
     "$(uname -m). Run it in a Debian VM; 'make build' and 'dcosforge rehearse' need no lab."
 }
 
-# Names of the packages in the given lists that dpkg does not report as installed. A second word
-# limits a line to that Debian release.
+# Prints the packages in the given list files that dpkg does not report as installed. A line such as
+# "NAME bookworm" applies only to that Debian release.
 missing_packages() {
   local name only
   sed -e 's/#.*//' -e '/^[[:space:]]*$/d' "$@" | sort -u | while read -r name only; do
@@ -88,7 +88,8 @@ install_packages() (
     return 0
   fi
   [ "$(id -u)" -eq 0 ] || sudo=(sudo)
-  # The tests start their own sshd. Debian's unit and init script honor this file.
+  # The tests start their own sshd, so keep the system's from starting: Debian's unit and init
+  # script honor sshd_not_to_be_run.
   if grep -qx openssh-server <<<"$missing"; then
     say "sshd will not listen on port 22 until you remove /etc/ssh/sshd_not_to_be_run"
     "${sudo[@]}" install -D -m 644 /dev/null /etc/ssh/sshd_not_to_be_run

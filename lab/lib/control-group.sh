@@ -2,11 +2,11 @@
 # started, so that group's limits apply to the nodes too. Sourced by `lab` and namespace-init.
 # shellcheck shell=bash
 
-# control_group_name STATE
+# control_group_name STATE: prints the group's name for the lab whose directory is STATE.
 control_group_name() { echo "dcosforge-lab-$(sha256sum <<<"$1" | cut -c -12)"; }
 
-# control_group_create STATE: moves this shell into it. The caller must have its own cgroup
-# namespace; a mount from the host's would reset the options of the host's hierarchy.
+# control_group_create STATE: creates the group and moves this shell into it. The caller must have
+# its own cgroup namespace: mounting cgroup2 in the host's would reset the host's mount options.
 control_group_create() {
   local parent=$1/run/cgroup group
   group=$parent/$(control_group_name "$1")
@@ -33,7 +33,8 @@ control_group_enter() {
   [ -z "$group" ] || echo 0 >"$group/cgroup.procs"
 }
 
-# systemd may remove the group meanwhile, with the scope of a login that has ended.
+# Kills the group's processes and removes it. The group may vanish meanwhile, because systemd
+# removes it with the scope of a login that has ended.
 control_group_remove() {
   local group tries
   control_group_paths | while read -r group; do

@@ -40,7 +40,8 @@ status_says() {
   sed 's/^/      /' "$work/out"
 }
 
-# no_alarm TEXT: expects no workload alarm. Other checks may warn that an emulated node is slow.
+# no_alarm TEXT: expects that `status` passes, with no warning about connectivity, frameworks, task
+# launches or the installer. Other checks may warn that an emulated node is slow.
 no_alarm() {
   status_says 0 "$1"
   not_printed '^[^ ]+ (connectivity|frameworks|task-launch|installer) (warn|fail|unknown)'

@@ -48,7 +48,7 @@ CONF
   touch "$LAB_STATE/etc/emulated"
 }
 
-# hypervisor_start KIND-OF-NODES
+# hypervisor_start native|kvm|emulated: starts libvirtd for that kind of nodes, unless it runs.
 hypervisor_start() {
   local emulator
   if hypervisor_pid >/dev/null; then
@@ -96,7 +96,8 @@ hypervisor_run() {
   local pid outside=() inside=()
   pid=$(hypervisor_pid) || die "the hypervisor is not running; run 'lab/lab start'"
   control_group_enter
-  # A terminal sends Ctrl-C to the command itself, and the death signal would be a second one.
+  # A terminal sends Ctrl-C to the command itself. nsenter must ignore it, or its death would send
+  # the command a second signal.
   [ ! -t 0 ] || outside=(--ignore-signal=INT) inside=(env --default-signal=INT)
   # shellcheck disable=SC2016
   exec env "${outside[@]}" LIBVIRT_DEFAULT_URI="$LAB_URI" DCOSFORGE_LAB_URI="$LAB_URI" \

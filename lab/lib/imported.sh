@@ -40,7 +40,8 @@ set_key() {
 # trust ADDRESS: adds its host key to known_hosts, as if the operator had logged in before.
 trust() { ssh-keygen -F "$1" -f "$host_keys" | grep -v '^#' >>"$known_hosts"; }
 
-# add_node ADDRESS FIELDS
+# add_node ADDRESS FIELDS: adds the node to the cluster file unless it is there, and trusts its host
+# key. FIELDS is YAML, such as "role: agent, address: 10.1.1.14".
 add_node() {
   lists "$1" || echo "  - {names: $(node_name "$1"), $2}" >>dcosforge.yaml
   trust "$1"
@@ -70,7 +71,8 @@ lists_all_nodes() {
   grep -qE "address: ${agents[0]}, attributes: .*rack:r1" dcosforge.yaml
 }
 
-# Lists everything that dcosforge could leave or change on a node. DC/OS rewrites resolv.conf.
+# A script that lists everything that dcosforge could leave or change on a node. It omits
+# resolv.conf, which DC/OS rewrites.
 # shellcheck disable=SC2016 # the node's shell expands it
 inventory='set -e
   rpm -qa --qf "package %{NAME} %{VERSION} %{INSTALLTIME}\n"
@@ -104,7 +106,8 @@ is_unchanged() {
   return $status
 }
 
-# A script may still be removing its temporary files after its last output.
+# Retries for 20 s: a script of dcosforge may still be removing its temporary files from a node
+# after its last output.
 nodes_are_unchanged() {
   expect 0 "nothing has changed on the nodes" until_true 20 is_unchanged . "${machines[@]}"
 }
@@ -114,7 +117,7 @@ begin_import() {
   enter_with_key cluster
 }
 
-# import_cluster EXECUTABLE
+# import_cluster EXECUTABLE: runs `import` with that dcosforge, and checks the files that it writes.
 import_cluster() {
   expect 0 "import" "$1" import old-cluster -F "$ssh_config" --accept-host-keys
   printed 'mode 0600'

@@ -16,7 +16,7 @@ guest_runs() {
   [[ $output == *'the guest runs'* ]]
 }
 
-# The probes set `obstacle` when they fail.
+# Each probe_KIND tests a kind of nodes. If it fails, `obstacle` holds the reason.
 
 # Having /dev/kvm is not enough: on some hosts, ordinary guests hang forever.
 probe_kvm() {

@@ -1,7 +1,7 @@
 # Released executables, built from the Git history, and their clusters. Sourced after scenario.sh.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-# The scenario sets `commit` first.
+# The executable of the release at `commit`, which the scenario sets before it sources this file.
 old=$LAB_CACHE/executable-$commit/dcosforge
 
 # compile DIRECTORY COMMIT: builds the commit's debug executable and keeps only that in DIRECTORY.
@@ -17,7 +17,7 @@ compile() {
     rm -rf "$sources"
 }
 
-# Call this from a scenario's `prepare`.
+# Builds $old, unless it is cached. Call this from a scenario's `prepare`.
 build_commit() {
   git -C "$LAB_PROJECT" cat-file -e "$commit^{commit}" || die "this clone has no commit $commit"
   {
@@ -26,8 +26,8 @@ build_commit() {
   } 8>"$LAB_CACHE/lock"
 }
 
-# Prints that commit's lab cluster file, which has only keys that it knows, with the values that the
-# current lab needs.
+# Prints lab/dcosforge.yaml as of `commit`, so that it has only keys that the old executable knows,
+# but with the values that the current lab needs.
 cluster_file() {
   git -C "$LAB_PROJECT" show "$commit:lab/dcosforge.yaml" | python3 -c 'import re, sys
 text, today = sys.stdin.read(), open(sys.argv[1]).read()
@@ -40,7 +40,8 @@ print(text.replace("[1-3]", "1"), end="")' "$LAB_SOURCE/dcosforge.yaml"
 use_commit() {
   cluster_file >"$own_file"
   export DCOSFORGE_CONFIG=$own_file
-  # destroy keeps the history, and the commit must make the state directory itself.
+  # The old executable must create the state directory itself, and `destroy` leaves the history of
+  # runs in it.
   rm -rf "$state"
 }
 

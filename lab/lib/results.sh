@@ -1,7 +1,7 @@
 # Formats the results of long runs. Sourced by lab/run-all and .ci/run.
 # shellcheck shell=bash
 
-# as_time SECONDS
+# as_time SECONDS: prints them as H:MM:SS.
 as_time() { printf '%d:%02d:%02d' $(($1 / 3600)) $(($1 / 60 % 60)) $(($1 % 60)); }
 
 # print_failures LOG: prints the failures, which may be thousands of lines above the log's end.

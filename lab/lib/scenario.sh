@@ -11,7 +11,8 @@ source "$LAB_SOURCE/lib/expect.sh"
 # shellcheck source=lab/lib/workload.sh
 source "$LAB_SOURCE/lib/workload.sh"
 
-# scenario KEY=VALUE...: lab/run reads this line.
+# scenario KEY=VALUE...: declares the scenario's cluster. It does nothing here, because lab/run
+# reads the call from the scenario's file.
 scenario() { :; }
 
 # These describe the cluster in lab/dcosforge.yaml.
@@ -51,10 +52,10 @@ ssh_to_all() {
   done
 }
 
-# etcdctl_on MASTER ARGUMENT...: the v3 API.
+# etcdctl_on MASTER ARGUMENT...: runs etcdctl on that master, with etcd's v3 API.
 etcdctl_on() { on "$1" /opt/mesosphere/bin/etcdctl --command-timeout=60s "${@:2}"; }
 
-# nothing_of_dcos NODE
+# nothing_of_dcos NODE: whether DC/OS is neither installed nor being installed on it.
 nothing_of_dcos() {
   on "$1" 'test ! -e /opt/mesosphere && test ! -e /etc/mesosphere &&
     test ! -e /run/systemd/transient/dcosforge-install.service'
@@ -75,8 +76,8 @@ wait_until_healthy() {
 is_shut_off() { [ "$(virsh -q domstate "dcos-lab-$1")" = 'shut off' ]; }
 has_own_kernel() { on "$1" 'systemd-detect-virt --container | grep -x none' >/dev/null 2>&1; }
 
-# emulate NODE...: the stage needs these nodes to have a kernel of their own. One that runs as a
-# native node is restarted. `lab/run --list` shows these lines.
+# emulate NODE...: gives these nodes a kernel of their own, by restarting each native one as an
+# emulated VM. `lab/run --list` shows the stages that call this.
 emulate() {
   local node
   "$LAB_SOURCE/lab" emulate "$@"
@@ -99,8 +100,9 @@ print(*(e["node"] for e in events
     if e["event"] == "step-finished" and e["step"] == sys.argv[1]))' "$1"
 }
 
-# diagnosed CAUSE FAULT STATUS: repeats `diagnose` until it names the cause and takes at most 30 s.
-# A fault takes time to show, and emulated VMs take time to settle.
+# diagnosed "COMPONENT on NODE" FAULT STATUS: repeats `diagnose` until one call names that cause and
+# known fault, exits with STATUS and takes at most 30 s (LAB_DIAGNOSE_SECONDS). A fault takes time
+# to show, and emulated VMs take time to settle.
 diagnosed() {
   local began took status seen='' limit=${LAB_DIAGNOSE_SECONDS:-30} end=$((SECONDS + 360))
   while ((SECONDS < end)); do
@@ -149,7 +151,7 @@ set_resolvers() {
   printf '%s\n' resolvers: "${@/#/- }" >>"$own_genconf/cluster.yaml"
 }
 
-# build_release VERSION: call this from a scenario's `prepare`.
+# build_release VERSION: builds the stand-in for that DC/OS. Call this from a scenario's `prepare`.
 build_release() { DCOSFORGE_LAB_VERSION=$1 "$LAB_SOURCE/lab" build; }
 
 # use_release VERSION: switches the cluster file to that DC/OS version.
@@ -173,7 +175,7 @@ start_sshd() {
   echo "$1 $(<"$keys/host.pub")" >>"$keys/known"
 }
 
-# sshd_uri ADDRESS
+# sshd_uri ADDRESS: prints the libvirt URI that goes through the sshd of `start_sshd ADDRESS`.
 sshd_uri() {
   echo "qemu+ssh://root@$1/system?keyfile=$LAB_STATE/sshd/user&known_hosts=$LAB_STATE/sshd/known"
 }
@@ -228,7 +230,8 @@ lose_state_directory() {
   plan_is_empty
 }
 
-# follow STATUS [OPTION...]: runs the first command that the last one advised.
+# follow STATUS [OPTION...]: runs the first dcosforge command that the last output advises, with the
+# options added, and expects that exit status.
 follow() {
   local advice
   tail -n 8 "$work/out"

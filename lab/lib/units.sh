@@ -45,7 +45,8 @@ kind_of() { units_of "$1" | awk -v unit="$2" '$1 == unit { print $2 }'; }
 has_unit() { [ -n "$(kind_of "$1" "$2")" ]; }
 is_selected() { [[ "$1 $2" =~ ${LAB_UNITS:-.} ]]; }
 
-# selected NODE KINDS: the names of those units; KINDS is a regular expression.
+# selected NODE KINDS: prints the node's units that LAB_UNITS selects and whose kind (see
+# `units_of`) matches the regular expression KINDS.
 selected() {
   local unit kind
   units_of "$1" | while read -r unit kind; do
@@ -53,7 +54,8 @@ selected() {
   done
 }
 
-# fulfils UNIT: prints a pattern for the waits in lab/release/node/bin/await that it satisfies.
+# fulfils UNIT: prints a pattern for those arguments of lab/release/node/bin/await with which other
+# units wait for this one.
 fulfils() {
   case $1 in
     dcos-exhibitor.service) echo 'quorum|session' ;;
@@ -98,7 +100,7 @@ sabotage() {
     "printf '%s\\n' ${lines[*]@Q} >/etc/systemd/system/$1.d/$drop_in"
 }
 
-# make_fail NODE UNIT
+# make_fail NODE UNIT: makes every start of the unit fail, and restarts it.
 make_fail() {
   local service=${2%.*}.service restart="systemctl restart --no-block $2"
   case $2 in
@@ -115,7 +117,7 @@ stop_unit() {
 
 boot_id() { on "$1" cat /proc/sys/kernel/random/boot_id 2>/dev/null; }
 
-# has_rebooted NODE OLD-BOOT-ID
+# has_rebooted NODE OLD-BOOT-ID: whether the node answers with another boot ID.
 has_rebooted() {
   local now
   now=$(boot_id "$1") && [ "$now" != "$2" ]
@@ -123,7 +125,7 @@ has_rebooted() {
 
 reboot_node() { on "$1" systemctl --no-block reboot >/dev/null 2>&1 || true; }
 
-# reboot_failing NODE UNIT...
+# reboot_failing NODE UNIT...: makes every start of the units fail, and reboots the node.
 reboot_failing() {
   local unit before
   before=$(boot_id "$1")
@@ -157,11 +159,12 @@ for part in [doc, *doc.get("problems", [])]:
         print(move.get("command") or "-", move["text"] + erases, sep="\t")' <"$1"
 }
 
-# A command that has one of these verbs, or a clause that begins with one.
+# `drastic` matches a line of `moves` that erases data, has one of these verbs in its command, or
+# begins a clause of its text with one.
 drastic_verbs='(restart|reboot|reset|wipe|rm|delete|remove)( |$)'
 drastic="^[^	]*[ '\"]$drastic_verbs|(	|[;:,] | and | then | or )$drastic_verbs|erases data"
 
-# Sets `cause` to "NODE UNIT", and `first_command`.
+# Runs `diagnose`. Sets `cause` to "NODE UNIT", and `first_command` to that of the first remedy.
 read_diagnosis() {
   dcosforge diagnose -o json --node-timeout 20s >"$work/diagnosis" 2>"$work/error" || true
   cause=$(json "map((doc['status'].get('cause') or {}).get, ['node', 'unit'])" <"$work/diagnosis")
@@ -199,7 +202,7 @@ await_named() {
   done
 }
 
-# start_command UNIT: the first remedy that starts it.
+# start_command UNIT: prints the first command of the last diagnosis that starts the unit.
 start_command() { cut -f 1 "$work/moves" | grep -m 1 -E "systemctl start .*$1"; }
 
 run_advice() {
@@ -208,7 +211,8 @@ run_advice() {
   give_up "the advised command fails: $1"
 }
 
-# start_as_advised NODE UNIT: a socket does not start while its service runs, so it may need more.
+# start_as_advised NODE UNIT: runs the first remedy, which must only start the unit. That of a
+# socket may do more, because a socket does not start while its service runs.
 start_as_advised() {
   local wanted="dcosforge exec --node $1 -- systemctl start $2"
   [[ $2 != *.socket ]] || wanted=$(start_command "$2") || true
@@ -233,12 +237,14 @@ cure_unit() {
 
 becomes_healthy() { dcosforge wait --timeout 3m >"$work/out" 2>&1; }
 
-# ends_healthy NODE UNIT...
+# ends_healthy NODE UNIT...: checks that the cluster becomes healthy, and that each unit is active
+# or is a job that has not failed.
 ends_healthy() {
   local unit state
   if ! becomes_healthy; then
     read_diagnosis
-    # The job's timer may have fired while ZooKeeper was down: a second fault, with its own remedy.
+    # The timer of $config_change may have fired while ZooKeeper was down. That job's failure is a
+    # second fault, with its own remedy.
     [[ $cause == "$master $config_change" && $* == *exhibitor* ]] || give_up 'it stays unhealthy'
     run_advice "$(start_command $config_change)"
     becomes_healthy || { read_diagnosis && give_up 'it stays unhealthy'; }
@@ -275,8 +281,9 @@ named_and_started() {
   ends_healthy "$1" "$2"
 }
 
-# DC/OS's check `components` fails for a service that the stop's signal has killed. If that makes
-# the cluster unhealthy, the unit must be named like any other.
+# Checks a stopped daemon that its socket would start again. DC/OS's check `components` fails for it
+# if the stop's signal has killed it. If that makes the cluster unhealthy, `diagnose` must name the
+# unit like any other.
 stopped_until_demanded() {
   sleep 3 # dcos-diagnostics caches the state of the units
   on "$1" 'systemctl start --wait dcos-checks-poststart.service; true' >/dev/null 2>&1
@@ -338,7 +345,8 @@ run_case() {
   undo_faults
 }
 
-# each_unit CASE KINDS
+# each_unit CASE KINDS: runs the function CASE for each unit of the agent and the master whose kind
+# matches the regular expression KINDS.
 each_unit() {
   local node unit
   for node in $agent $master; do
@@ -346,7 +354,7 @@ each_unit() {
   done
 }
 
-# is_needed NODE UNIT
+# is_needed NODE UNIT: whether other daemons wait for the unit. etcd always counts as needed.
 is_needed() { [ -n "$(needers "$1" "$2")" ] || [[ $2 == dcos-etcd.* ]]; }
 
 each_needed_unit_stopped() {
@@ -413,7 +421,8 @@ torn_archive() {
   ends_healthy $master $unit
 }
 
-# Starts the job by hand, because its own timer would take ten minutes.
+# Checks that `restore` reruns a timer's job that failed while ZooKeeper was down. The job is
+# started by hand, because its timer would take ten minutes.
 timer_during_restore() {
   local mark=/run/failed-$case_id
   expect 0 "backup" dcosforge backup "$work/$case_id.tar.gz"
@@ -425,7 +434,8 @@ timer_during_restore() {
   expect 0 "and has run again" on $master "! systemctl -q is-failed $config_change"
 }
 
-# advises_patience COMMAND...: each COMMAND is `status`, `diagnose` or `repair`.
+# advises_patience COMMAND...: fails if a COMMAND (`status`, `diagnose` or `repair`) advises
+# anything drastic, or a call of systemctl.
 advises_patience() {
   local command harmful="$drastic|systemctl"
   for command; do
@@ -446,7 +456,8 @@ advises_patience() {
   done
 }
 
-# watch_boot NODE OLD-BOOT-ID COMMAND...: checks their advice until the cluster is healthy again.
+# watch_boot NODE OLD-BOOT-ID COMMAND...: repeats `advises_patience COMMAND...` until the node has
+# rebooted and the cluster is healthy again.
 watch_boot() {
   local end=$((SECONDS + 300))
   until has_rebooted "$1" "$2" && dcosforge status >/dev/null 2>&1; do

@@ -14,10 +14,11 @@ spare=10.1.1.$((13 + ${#agents[@]}))
 
 http() { curl -sS --fail --connect-timeout 3 -m 20 "$@"; }
 
-# json EXPRESSION: prints a Python sequence over `doc`, the JSON on standard input.
+# json EXPRESSION: evaluates the Python expression, in which `doc` is the JSON on standard input,
+# and prints the items of the result on one line.
 json() { python3 -c "import json, sys; doc = json.load(sys.stdin); print(*($1))"; }
 
-# node_name ADDRESS, as in lab/dcosforge.yaml.
+# node_name ADDRESS: prints the name that lab/dcosforge.yaml gives the node at that address.
 node_name() {
   local host=${1##*.}
   if [ "$1" = "$bootstrap" ]; then
@@ -29,7 +30,8 @@ node_name() {
   fi
 }
 
-# The address of the master that has read the registry. One that is only elected lists no agents.
+# Prints the address of the Mesos leader that has read the registry, Mesos's stored list of agents.
+# A master that is elected but has not read it lists no agents.
 mesos_leader() {
   local master
   for master in "${masters[@]}"; do
@@ -47,7 +49,8 @@ mesos_state() {
   leader=$(mesos_leader) && http "http://$leader:5050/master/state" | json "$1"
 }
 
-# resources ADDRESS EXPRESSION: evaluates it with `agent` as the active agent at that address.
+# resources ADDRESS EXPRESSION: prints the Python expression, in which `agent` is the entry of
+# Mesos's /state for the active agent at that address.
 resources() {
   mesos_state "$2 for agent in doc['slaves'] if agent['hostname'] == '$1' and agent['active']"
 }
@@ -63,7 +66,8 @@ zookeeper_leader() {
 
 has_zookeeper_leader() { [ -n "$(zookeeper_leader)" ]; }
 
-# marathon PATH [CURL ARGUMENT...]: any master proxies to Marathon's leader.
+# marathon PATH [CURL ARGUMENT...]: requests Marathon's /v2/PATH on Mesos's leader. Any master would
+# do, since each proxies to Marathon's leader.
 marathon() {
   local leader
   leader=$(mesos_leader) && http "${@:2}" "http://$leader:8080/v2/$1"
@@ -81,7 +85,7 @@ app_task() {
     [[ $in_mesos == "$in_marathon" && $in_mesos =~ ^[^\ ]+\ [^\ ]+$ ]] && echo "$in_mesos"
 }
 
-# Sets `task` and `task_host`.
+# Sets `task` to the ID of the app's task, and `task_host` to its agent's address.
 note_task() {
   local found
   found=$(app_task) && read -r task task_host <<<"$found"
@@ -152,7 +156,7 @@ on_agents() { dcosforge exec --role agent -- "$1"; }
 volume_says() { on_agents "cat $volumes/$1#*/log 2>/dev/null; true" | grep written; }
 volume_is_gone() { [ "$(on_agents "ls $volumes 2>/dev/null; true" | grep -c "$1#")" = 0 ]; }
 
-# start_database APP
+# start_database APP: creates an app with a persistent volume, and waits until it has written there.
 start_database() {
   expect 0 "Marathon accepts $1, with a persistent volume" \
     marathon apps -H 'Content-Type: application/json' -d '{"id": "/'"$1"'", "cpus": 0.1, "mem": 16,

@@ -18,14 +18,14 @@ fatal_line() {
   not_printed 'systemctl restart|start the unit|remains running'
 }
 
-# auto_repaired PATTERN OPTION...
+# auto_repaired PATTERN OPTION...: runs `repair --auto` with the options; its output must match.
 auto_repaired() {
   expect 0 "repair --auto" dcosforge repair --auto "${@:2}"
   cat "$work/out"
   printed "$1"
 }
 
-# reserve reserve|unreserve: 64 MiB of the agent's memory.
+# reserve reserve|unreserve: reserves or releases 64 MiB of the agent's memory in Mesos.
 reserve() {
   http "http://$(mesos_leader):5050/master/$1" -d "slaveId=$(agent_id)" \
     -d 'resources=[{"name": "mem", "type": "SCALAR", "scalar": {"value": 64},
@@ -110,7 +110,7 @@ stage_other-unit() {
 
 remove_domain() { virsh -q destroy "$1" && virsh -q undefine "$1"; }
 
-# A recreated volume would lack the marker.
+# Whether the app runs, and its volume has the file `marker`, which a recreated volume would lack.
 app_sees_marker() {
   marathon apps/db | json "[doc['app']['tasksRunning']]" | grep -x 1 &&
     on_agents "pgrep -f '^sleep 86400' && ls $volumes | grep -c '^db#' | grep -x 1 &&
@@ -123,7 +123,8 @@ after_stage() {
   dcosforge exec --all -- sync
 }
 
-# Runs after the crash stages: `repair` leaves a gone agent alone if it has a persistent volume.
+# The app and its persistent volume come only after the stages that break the agent: `repair` leaves
+# an agent that is marked gone alone if it has such a volume.
 stage_app() {
   touch "$LAB_STATE/has-app"
   start_database db
@@ -135,7 +136,7 @@ stage_torn() {
     truncate -s 0 /var/lib/dcos/exhibitor/zookeeper/snapshot/version-2/* && sync'
   virsh -q destroy dcos-lab-lxzk02
   virsh -q destroy dcos-lab-lxb001
-  # Degraded or down, depending on which master led.
+  # The exit status is ignored: the cluster is degraded or down, depending on which master led.
   dcosforge diagnose >"$work/out" || true
   follow 0
   cat "$work/out"

@@ -9,7 +9,8 @@ ssh_user=centos agent=lxb001
 
 after_stage() { app_runs; }
 
-# set_agent KEYS: replaces what follows the agent's attributes.
+# set_agent KEYS: replaces the keys after `attributes` in the agent's line of the cluster file. KEYS
+# is YAML, such as 'disk: 7GiB'.
 set_agent() { edit_cluster_file "s|(\"rack:r1\"\]).*|\1, $1}|"; }
 
 # diagnose_prints PATTERN: whether `diagnose` prints it.
@@ -27,7 +28,8 @@ repaired() {
   cat "$work/out"
 }
 
-# reservation reserve|unreserve ADDRESS MIB: memory on that agent, for a role of its own.
+# reservation reserve|unreserve ADDRESS MIB: reserves or releases that much of the agent's memory
+# for a Mesos role.
 reservation() {
   http "http://$(mesos_leader):5050/master/$1" -d "slaveId=$(resources "$2" "agent['id']")" \
     -d 'resources=[{"name": "mem", "type": "SCALAR", "scalar": {"value": '"$3"'},

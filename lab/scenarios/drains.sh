@@ -17,7 +17,7 @@ has_moved() {
   found=$(app_task) && [ "${found#* }" != "$task_host" ]
 }
 
-# mesos_reports TEXT EXPRESSION
+# mesos_reports TEXT EXPRESSION: whether `mesos_state EXPRESSION` prints exactly TEXT.
 mesos_reports() {
   local found
   found=$(mesos_state "$2") || return
@@ -50,7 +50,7 @@ stage_release() {
 
 # `up --drain` of a parameter change reactivates every agent.
 stage_configuration() {
-  # A repeated run needs a change, too.
+  # Alternate between two resolvers, so that a rerun of this stage also changes the parameter.
   if grep -q 10.1.1.2 "$DCOSFORGE_LAB_GENCONF/cluster.yaml"; then
     set_resolvers 10.1.1.1 10.1.1.3
   else
@@ -113,7 +113,7 @@ stage_rejoin() {
   expect 0 "all agents are active" all_agents_active
 }
 
-# registry_has LIST ID: the list is `unreachable` or `gone`.
+# registry_has unreachable|gone ID: whether Mesos's registry has the agent's ID in that list.
 registry_has() {
   local leader
   leader=$(mesos_leader) && http "http://$leader:5050/registrar(1)/registry" |

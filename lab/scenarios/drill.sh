@@ -31,7 +31,8 @@ login_works() {
 
 calico_pid() { on lxb001 systemctl show -p MainPID dcos-calico-felix.service; }
 
-# The copy shares the original's bridge, so nothing isolates them. MACs derive from the addresses.
+# Writes the files of a second cluster, the copy. It shares the original's bridge, so nothing
+# isolates the two. Other addresses give it other MACs, which derive from them.
 write_copy_files() {
   local bridge
   bridge=$(virsh net-info dcosforge-lab | awk '$1 == "Bridge:" { print $2 }')
@@ -45,13 +46,14 @@ write_copy_files() {
     copy-master master "$copy_master" copy-agent agent "$copy_agent" >>"$copy/dcosforge.yaml"
 }
 
-# in_copy COMMAND...
+# in_copy COMMAND...: runs it with the second cluster's file and master.
 in_copy() {
   local masters=("$copy_master")
   DCOSFORGE_CONFIG=$copy/dcosforge.yaml "$@"
 }
 
-# counters -I|-D: a rule on each of the original's masters, which counts the copy's packets.
+# counters -I|-D: inserts or deletes an iptables rule on each of the original's masters, which
+# counts the copy's packets.
 counters() {
   local master
   for master in "${masters[@]}"; do
@@ -74,7 +76,7 @@ members() {
     json "sorted(member['id'] + '@' + member['peerURLs'][0] for member in doc['members'])"
 }
 
-# znode ADDRESS PATH
+# znode ADDRESS PATH: prints the data at that path of the ZooKeeper at that address.
 znode() {
   /usr/bin/python3 -c 'import sys, kazoo.client
 client = kazoo.client.KazooClient(sys.argv[1], timeout=60)
@@ -137,9 +139,11 @@ stage_data() {
 stage_backup() {
   rm -f "$backup"
   expect 0 "one master is stopped" dcosforge stop lxzk03 --yes
-  # Marathon answers during ZooKeeper's election, which can take a minute.
+  # Ask ZooKeeper itself: Marathon answers even during ZooKeeper's election, which can take a
+  # minute.
   expect 0 "ZooKeeper has a leader" until_true 300 has_zookeeper_leader
-  # A leader that has not reconnected keeps answering until its session times out, then aborts.
+  # Wait out a leader of Mesos or Marathon that has not reconnected to ZooKeeper: it keeps answering
+  # until its session times out, then aborts.
   sleep 35
   expect 0 "so have Mesos and Marathon" until_true 300 marathon apps
   expect 0 "and Metronome" until_true 300 http "http://${masters[0]}:9000/v1/jobs"

@@ -12,7 +12,8 @@ lose_power() {
   for name in "$@"; do virsh -q destroy "dcos-lab-$name"; done
 }
 
-# app_has_read COUNT: each task copies the line that the first one wrote.
+# app_has_read COUNT: whether the volume's log has the line "first" COUNT times. The app's first
+# task writes that line, and each later one reads it and appends a copy.
 app_has_read() { on $agent "grep -c '^first' /dcos/volume0/log | grep -x $1"; }
 
 offers_disk() { on $agent grep -q /dcos/volume0 /var/lib/dcos/mesos-resources; }
@@ -29,7 +30,8 @@ stage_up() {
   edit_cluster_file \
     's|^  master: \{|&data_disks: [{mount: /var/lib/dcos, size: 4GiB, pool: second}], |'
   expect 0 "up" dcosforge up
-  # The filler would make the disk smaller than its reservation if free space were measured again.
+  # The app also writes a file `filler`. If the disk's free space were measured again, it would then
+  # be less than what Mesos has reserved.
   expect 0 "an app with a MOUNT volume" marathon apps -H 'Content-Type: application/json' -d '{
     "id": "/db", "cpus": 0.1, "mem": 64, "container": {"type": "MESOS", "volumes": [
       {"containerPath": "data", "mode": "RW", "persistent": {"type": "mount", "size": 10}}]},

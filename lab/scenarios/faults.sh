@@ -34,7 +34,7 @@ leader_moved() {
 
 after_stage() { wait_until_healthy; }
 
-# Timers are a minute late by default.
+# Without AccuracySec, a systemd timer can fire a minute late.
 timer='systemd-run --timer-property=AccuracySec=100ms --on-active'
 # later NODE SECONDS COMMAND: schedules the command with a timer on the node.
 later() { on "$1" "$timer=$2 bash -c $(printf %q "$3")"; }
@@ -50,7 +50,8 @@ stage_two-zookeepers() {
 # ZooKeeper's process is frozen, but the kernel still accepts connections for it.
 # shellcheck disable=SC2016 # the node's shell expands it
 stage_zookeeper-hangs() {
-  # An election can outlast the listen backlog; once that is full, the fault reads exhibitor-down.
+  # Freeze a follower. A frozen leader causes an election, during which its listen backlog can fill
+  # up, and `diagnose` then reports exhibitor-down instead.
   if [ "$(zookeeper_leader)" = lxzk02 ]; then
     expect 0 "lxzk02 becomes a follower" on lxzk02 systemctl stop dcos-exhibitor
     expect 0 "another master leads" until_true 300 has_zookeeper_leader
@@ -118,10 +119,11 @@ stage_disk() {
   on "$agent" 'rm -f /var/filled /var/filled2'
 }
 
-# Before `docker`: for 4 minutes after Docker's start, the advice for a hung agent is to wait.
+# This comes before the stage `docker`: for 4 minutes after Docker's start, the advice for a hung
+# agent is to wait.
 stage_agent() {
   on "$agent" 'systemctl kill -s STOP dcos-mesos-slave'
-  # For 30 s it may just be busy.
+  # Allow `diagnose` more time: an agent that is silent for 30 s may just be busy.
   LAB_DIAGNOSE_SECONDS=75 diagnosed "mesos-agent on $agent" agent-down 10
   advised
 }
@@ -138,7 +140,8 @@ stage_address-twice() {
   on "$agent" 'ip address del 10.1.1.8/24 dev eth0'
 }
 
-# The hypervisor needs about a minute to forget the old address.
+# The agent moves to another address for at least 90 s, because the hypervisor needs about a minute
+# to forget the old one.
 stage_address() {
   local address=${agents[0]}
   on "$agent" "d=\$(ip -o -4 address show to $address | awk '{ print \$2 }')
@@ -192,7 +195,7 @@ stage_read-only() {
 # Shuts the file system down, as XFS does after an I/O error.
 stage_xfs-shutdown() {
   emulate lxb001
-  # The image has no static device nodes, which would load the module on demand.
+  # Load `loop` by hand: the image has no static device nodes, which would load it on demand.
   on "$agent" 'modprobe loop && truncate -s 300M /var/xfs.img && mkfs.xfs -q /var/xfs.img &&
     mkdir -p /dcos/volume9 && mount -o loop /var/xfs.img /dcos/volume9 &&
     xfs_io -x -c shutdown /dcos/volume9'

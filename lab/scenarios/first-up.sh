@@ -129,7 +129,7 @@ from_desk() { DCOSFORGE_LAB_URI=$(sshd_uri 192.0.2.1) ip netns exec desk dcosfor
 
 # Runs dcosforge from a machine that can reach only the hypervisor's sshd.
 stage_remote() {
-  # The namespace's name stays inside the lab.
+  # A private /run/netns keeps the name of the new network namespace off the host.
   mkdir -p /run/netns
   mount -t tmpfs netns /run/netns
   ip netns add desk
@@ -149,7 +149,8 @@ stage_remote() {
   expect 0 "OpenSSH through the host" from_desk ssh lxb001 -- test -x /tmp/remote
 
   kill "$(<"$LAB_STATE/sshd/192.0.2.1.pid")"
-  # The connection to the host lingers for a minute, and keeps the namespace alive.
+  # Delete the link explicitly: dcosforge's SSH connection to the hypervisor lingers for a minute,
+  # and keeps the namespace alive.
   ip link delete to-desk
   ip netns delete desk
 }
@@ -213,7 +214,8 @@ END
   not_printed 'certs/'
 }
 
-# mesos_trusts NODE: OpenSSL finds the site's CA by its hash, where DC/OS's curl looks.
+# mesos_trusts NODE: whether OpenSSL finds the CA of `ca_certificates` by its hash, in the directory
+# where DC/OS's curl looks.
 mesos_trusts() {
   on "$1" openssl verify -no-CAfile -no-CAstore -CApath /var/lib/dcos/pki/tls/certs \
     /usr/local/share/ca-certificates/dcosforge.crt

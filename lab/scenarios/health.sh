@@ -8,11 +8,12 @@ source "$LAB_SOURCE/lib/health.sh"
 scenario size=seven version=2.2.1 start=empty
 
 executor=/opt/mesosphere/bin/mesos-executor
-# Outside the lab's directory, which is removed when the scenario passes.
+# Every diagnosis of the stage `starting`. The file is outside the lab's directory, which is removed
+# when the scenario passes.
 answers=$LAB_PROJECT/.build/lab-health-starting.ndjson
 
-# drop NODES SELECTOR...: drops matching packets that these nodes send. Dropping a request fails its
-# connect at once; dropping the replies makes it time out.
+# drop NODES SELECTOR...: drops the packets that these nodes send and that match a selector of `ip
+# rule`. Dropping a request fails its connect at once; dropping the replies makes it time out.
 drop() { on "$1" "set -e; $(printf 'ip rule add priority 100 %s blackhole; ' "${@:2}")"; }
 
 cure() {
@@ -89,7 +90,8 @@ killed_trial() {
   expect 0 "it leaves no app" until_true 180 no_trial_app
 }
 
-# Mesos gives up on an agent after 5 minutes without a ping.
+# Blocks paths between the agents, and from the masters to them. This must end within 5 minutes,
+# after which Mesos gives up on an agent that answers no ping.
 agent_paths() {
   local leader call="curl -s -m 3 -o /dev/null ${agents[1]}:5051/version"
   leader=$(node_name "$(mesos_leader)")
@@ -116,7 +118,7 @@ agent_paths() {
   remove_apps
 }
 
-# drop_open_connections NODE PORT
+# drop_open_connections NODE PORT: drops what the node sends on its open connections to that port.
 drop_open_connections() {
   local ports
   mapfile -t ports < <(on "$1" ss -Htn state established dport "$2" |
@@ -124,7 +126,8 @@ drop_open_connections() {
   drop "$1" "${ports[@]/#/ipproto tcp sport }"
 }
 
-# The write comes last: a leader exits when one takes 60 s.
+# Cuts Mesos's leader off from the other masters. The write to the registry comes last, because a
+# leader exits when a write takes 60 s.
 replica_paths() {
   local leader master others=()
   leader=$(mesos_leader)
@@ -139,7 +142,8 @@ replica_paths() {
   expect 0 "now it succeeds" until_true 240 write_registry 3
 }
 
-# Shows what the refused restart would have done.
+# Shows why `latent_faults` expects a restart of ZooKeeper's leader to be refused: while port 3888
+# is blocked, no other leader is elected.
 # shellcheck disable=SC2016 # the node's shell expands it
 failed_election() {
   expect 0 "the masters cannot reach port 3888" drop 'lxzk0[1-3]' 'ipproto tcp dport 3888'
@@ -199,7 +203,8 @@ stage_paths() {
 stage_starting() {
   install -D -m 644 /dev/null "$answers"
   expect 0 "Exhibitor gets its real timing" on 'lxzk0[1-3]' touch /etc/standin.real-timing
-  # First without a lease, since a command in progress suppresses restart advice by itself.
+  # The first restart goes through `exec`, which takes no lease: while a command holds the lease,
+  # `diagnose` advises no restart anyway.
   advised_beside exec lxzk01 -- 'systemctl restart --no-block dcos-exhibitor && sleep 100'
   advised_beside stop --yes
   advised_beside start

@@ -15,14 +15,14 @@ at() {
   nsenter --target "$pid" --net "${@:2}"
 }
 
-# socket_uri HOST
+# socket_uri hv1|hv2: prints the URI of that libvirtd's Unix socket.
 socket_uri() {
   local directory=$LAB_STATE
   [ "$1" = hv1 ] || directory=$second
   echo "qemu+unix:///system?socket=$directory/run/libvirt/libvirt-sock"
 }
 
-# nodes_on HOST PATTERN: the running VMs.
+# nodes_on HOST PATTERN: prints the nodes that run on that host and whose names begin with a match.
 nodes_on() {
   virsh -q -c "$(socket_uri "$1")" list --name | sed -n "s/^dcos-lab-\($2\)/\1/p" | sort | xargs
 }
@@ -78,14 +78,16 @@ stage_tasks() {
   expect 0 "a task runs on each host" until_true 300 tasks_run_on_both
 }
 
-# status_at HOST STATUS: hides the SSH control sockets, which would bypass the partition.
+# status_at HOST STATUS: whether `status` exits with STATUS when it runs on that host. It hides the
+# SSH control sockets, which would bypass the partition.
 status_at() {
   install -d -m 700 "/tmp/dcosforge-$UID"
   exits "$2" at "$1" unshare --mount sh -c "mount -t tmpfs -o mode=700 own /tmp/dcosforge-$UID &&
     exec dcosforge status --node-timeout 30s" >"$work/status" 2>&1
 }
 
-# verdict_at HOST STATUS LOST-HOST
+# verdict_at HOST STATUS LOST-HOST: waits until `status` on HOST exits with STATUS, and checks that
+# it names LOST-HOST as the cause.
 verdict_at() {
   until_true 300 status_at "$1" "$2" || { cat "$work/status" && return 1; }
   cat "$work/status"
@@ -115,7 +117,7 @@ stage_reconnect() {
   plan_is_empty
 }
 
-# has_tasks HOST COUNT
+# has_tasks HOST COUNT: whether that many tasks run on agents whose `host` attribute is HOST.
 has_tasks() { [ "$(tasks | grep -o "$1=" | wc -l)" = "$2" ]; }
 
 # One agent moves from hv1 to hv2, with the script in docs/hosts.md.

@@ -42,7 +42,7 @@ stage_install() {
   start_app
 }
 
-# An unknown host key is refused; import by an alias of an ssh_config.
+# `import` refuses an unknown host key, then imports the cluster by a host alias of an ssh_config.
 stage_import() {
   local address fingerprint
   for address in "${machines[@]}"; do over_ssh "$address" 'rm -rf /var/lib/dcosforge'; done
@@ -63,7 +63,7 @@ stage_import() {
   cat "$work/out"
 }
 
-# The key is only in an ssh-agent.
+# Imports through a jump host, with a key that is only in an ssh-agent.
 stage_jump() {
   enter_empty jump
   trust "$bootstrap"
@@ -164,7 +164,7 @@ stage_restore() {
   expect 137 "restore is killed while it replaces the data" wait "$restore"
   expect 0 "the next one finishes" dcosforge restore backup.tar.gz --yes
   tail -n 12 "$work/out"
-  # Only the first restore could ask Marathon what would change.
+  # Search the killed restore's output too: only that one could ask Marathon what would change.
   cat "$desk/killed" >>"$work/out"
   printed "app /$app: restored"
   app_runs
@@ -189,7 +189,7 @@ stage_practice() {
   expect 0 "it is valid" dcosforge validate -c practice/dcosforge.yaml
 }
 
-# upgrade_by_hand ADDRESS URL
+# upgrade_by_hand ADDRESS URL: downloads DC/OS's upgrade script from the URL, and runs it there.
 upgrade_by_hand() {
   as_root "$1" "curl -fsS -o /root/upgrade.sh $2
     bash /root/upgrade.sh --skip-checks

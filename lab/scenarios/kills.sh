@@ -18,7 +18,7 @@ hits=0 attempts=0
 prepare() { build_release "$release"; }
 before_stage() { [ -e "$LAB_STATE/foreign" ] || add_foreign_objects; }
 
-# A kill that comes after the command's end proves nothing.
+# At least half of a stage's kills must hit: one that comes after the command's end proves nothing.
 after_stage() {
   ((2 * hits >= attempts)) || die "only $hits of $attempts kills hit a running command"
   hits=0 attempts=0
@@ -36,7 +36,7 @@ killed() {
     after=$((RANDOM * 32768 + RANDOM))
     after=$((after % limit + 1)) # 0 would disable the timeout
     status=0 began=$(date +%s%3N)
-    # With --foreground, the command's children survive it.
+    # With --foreground, only the command is killed, and its children survive.
     timeout --foreground -s KILL "$((after / 1000)).$(printf %03d $((after % 1000)))" "$@" \
       >"$work/out" 2>&1 </dev/null || status=$?
     limit=$(($(date +%s%3N) - began + 1))
@@ -46,8 +46,9 @@ killed() {
   done
 }
 
-# counted: exactly one domain, disk, seed, console log and metadata volume per node, one base image,
-# one network, one pool. Prepared layers are created by wipes and kept.
+# counted: checks that there is exactly one domain, disk, cloud-init seed, console log and metadata
+# volume per node, and one base image, network and pool. It ignores prepared layers, which wipes
+# create and keep.
 counted() {
   local node
   [ "$(virsh -q list --all --name | sed -n "/^dcos-lab-/p;/^dcosforge-lease/p" | sort)" = \
@@ -78,7 +79,8 @@ stage_destroy() {
     killed 15000 dcosforge up --yes
     killed 1000 dcosforge destroy --yes
   done
-  # A single master's disk looks the same as a lost majority, so `up` refuses it.
+  # A killed `destroy` can leave the disk of just one master. That looks as if the majority had lost
+  # its data, so `up` would refuse, and `destroy` must run again.
   expect '2|5|8' "plan reads what the kills left" dcosforge plan -o json
   ! grep -q '"majority-lost"' "$work/out" || expect 0 "destroy is repeated" dcosforge destroy --yes
 }
@@ -94,7 +96,8 @@ stage_wipe-agent() {
   converges
 }
 
-# Without --yes, up would refuse to replace a VM that the power cut has broken.
+# The agent loses power while it stages packages. `up` runs without --yes, so it would fail instead
+# of replacing the VM if the power cut had broken it.
 stage_staging() {
   local up
   expect 0 "the agent is wiped" dcosforge wipe lxb001 --yes --force
@@ -111,7 +114,7 @@ stage_staging() {
   counted
 }
 
-# The other two keep the quorum.
+# The other two masters keep the quorum.
 stage_wipe-master() {
   for _ in {1..4}; do killed 5000 dcosforge wipe lxzk02 --yes; done
   converges
@@ -128,12 +131,12 @@ moments=(
   'upgrade-agent +(done|ok)' 'health +started'
 )
 
-# has_come MOMENT
+# has_come MOMENT: whether the upgrade's output has reached that entry of `moments`.
 has_come() {
   local stopped
   [[ $1 == [0-9] ]] || { grep -qE "$1" "$work/killed.$kill"; return; }
   stopped=$(cat "$work"/killed.* | sed -n 's/.* \([^ ]*\): upgrading; .*/\1/p' | sort -u | wc -l)
-  # A moment later the upgrade is in progress.
+  # Wait 1 or 2 s more, so that the kill hits that master in the middle of its upgrade.
   ((stopped >= $1 || stopped == DCOSFORGE_LAB_MASTERS)) && sleep $((1 + RANDOM % 2))
 }
 

@@ -53,7 +53,8 @@ stage_package() {
   expect 0 "and runs" packaged --version
 }
 
-# kvm_cluster_file IMAGE MEMORY BOOT-LIMIT
+# kvm_cluster_file IMAGE MEMORY BOOT-LIMIT: prints a cluster file. IMAGE is the keys of `image`,
+# such as 'source: blank.qcow2'.
 kvm_cluster_file() {
   cat <<END
 version: 1
@@ -115,7 +116,8 @@ stage_doctor() {
   printed '^ +OK +apparmor '
 }
 
-# Without virsh, whose connection would start libvirtd.
+# Whether each VM's QEMU uses KVM, and runs as libvirt-qemu under AppArmor. This avoids virsh, whose
+# connection would start libvirtd.
 qemus_are_confined() {
   kvm_root sh -exc 'for domain; do
     pid=$(cat "/run/libvirt/qemu/$domain.pid")
@@ -139,7 +141,7 @@ mark_as_booted() {
   done' urn:dcosforge:mark:1 "${domains[@]}"
 }
 
-# pull_the_plug DOMAIN...: the firmware ignores the power button.
+# pull_the_plug DOMAIN...: powers them off by force, since a blank VM ignores the power button.
 pull_the_plug() {
   local domain
   for domain; do
@@ -157,7 +159,8 @@ stage_machines() {
   doctor_is_right
 }
 
-# A network namespace on the cluster's bridge stands in for a guest. The lab has no route back.
+# A network namespace on the cluster's bridge stands in for a guest, and connects to the lab's sshd.
+# The lab has no route back to the guest, so only NAT lets that succeed.
 stage_nat() {
   [ -e "$LAB_STATE/sshd/$kvm_gateway.pid" ] || start_sshd $kvm_gateway
   expect 0 "NAT works beside Docker's rules" kvm_root bash -exc '
@@ -190,7 +193,8 @@ stage_resize() {
   all_run_on_kvm
 }
 
-# data_disk_gets BYTE, data_disk_has BYTE: fill its first block with BYTE, or check that it is so.
+# data_disk_gets BYTE, data_disk_has BYTE: fill the first 4 KiB of the agent's data disk with BYTE,
+# or check that they hold it.
 data_disk_gets() {
   pull_the_plug kvm-$agent
   kvm_root qemu-io -f qcow2 -c "write -q -P $1 0 4k" "$(data_disk_path)"
@@ -199,7 +203,8 @@ data_disk_has() {
   kvm_root qemu-io -f qcow2 --read-only --force-share -c "read -P $1 0 4k" "$(data_disk_path)"
 }
 
-# snapshot_blank_vms NAME
+# snapshot_blank_vms NAME: creates that snapshot. The command then times out, because blank VMs
+# never become healthy.
 snapshot_blank_vms() {
   pull_the_plug "${domains[@]}"
   expect 7 "snapshot create" packaged snapshot create "$1" --yes --timeout 1s
@@ -218,7 +223,7 @@ stage_snapshot() {
   expect 0 "the data disk is as it was" data_disk_has 1
   all_run_on_kvm
   expect 0 "snapshot delete" packaged snapshot delete "$name"
-  # For wipe and destroy to remove.
+  # Leave a snapshot for the stages `wipe` and `destroy` to remove.
   snapshot_blank_vms "$name-kept"
 }
 
@@ -241,13 +246,14 @@ stage_reboot() {
   expect 0 "and enables autostart" kvm_virsh list --autostart --name
   printed "^kvm-$agent"
   all_run_on_kvm
-  # As docs/machines.md advises, without the 5 minutes that each blank VM would get.
+  # Have the host shut its VMs down, as docs/machines.md advises, but give each blank VM 5 s instead
+  # of 5 minutes.
   kvm_put root <(printf '%s\n' ON_SHUTDOWN=shutdown SHUTDOWN_TIMEOUT=5) /etc/default/libvirt-guests
   kvm_host_reboot
   expect 0 "the VMs start with their host" until_true 900 qemus_are_confined
   expect 0 "the data disk is as it was" data_disk_has 3
   doctor_is_right
-  # Docker and libvirt have now added their rules in the order of a boot.
+  # Test NAT again, now that Docker and libvirt have added their firewall rules in boot order.
   stage_nat
 }
 
@@ -261,7 +267,7 @@ stage_destroy() {
   not_printed "^($data_pool|/var/lib/libvirt/dcosforge)/"
 }
 
-# The kernel log has the events from before auditd started.
+# Reads the kernel log too, which has AppArmor's events from before auditd started.
 stage_audit() {
   expect 0 "AppArmor confined the VMs and denied nothing" kvm_root sh -c '
     journalctl -o cat _TRANSPORT=kernel | grep -ah apparmor= - /var/log/audit/audit.log*'

@@ -18,7 +18,8 @@ after_stage() {
     on $agent "[ \$(cat $markers | grep -cx $(<"$LAB_STATE/marker")) = 3 ]"
 }
 
-# mesos_call reserve|create-volumes FIELD [MORE]: 16 MiB of the agent's disk, for a role of its own.
+# mesos_call reserve|create-volumes FIELD [MORE]: calls that endpoint of Mesos for 16 MiB of the
+# agent's disk. FIELD is the form field that names the resource, and MORE is added to its JSON.
 mesos_call() {
   http "http://$(mesos_leader):5050/master/$1" -d "slaveId=$(resources $address "agent['id']")" \
     -d "$2"'=[{"name": "disk", "type": "SCALAR", "scalar": {"value": 16},

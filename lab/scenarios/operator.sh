@@ -25,8 +25,8 @@ interrupted_wipe() {
   return $status
 }
 
-# Each agent gets a line that the operator can remove. The limits are lowered only afterward,
-# because all nodes at once install more slowly.
+# Each agent gets its own line in the cluster file, which the random operator can remove. The
+# timeouts are lowered only after `up`, because installing all nodes at once is slower.
 stage_up() {
   local limits
   printf -v limits ", %s: ${LAB_LIMIT_SECONDS}s" boot quorum join health

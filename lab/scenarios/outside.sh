@@ -10,8 +10,8 @@ network=dcosforge-lab agent=lxb001
 bridge() { virsh net-info $network | awk '/^Bridge/ { print $2 }'; }
 agent_answers() { http -m 3 -o /dev/null "http://${agents[0]}:5051/version"; }
 
-# named FAULT TEXT: `status` must report only this cause. Saves the diagnosis for
-# `follow_first_remedy`.
+# named FAULT TEXT: `status` must report only a cause that matches TEXT, and `diagnose` the known
+# fault FAULT. Saves the diagnosis for `follow_first_remedy`.
 named() {
   expect '10|11|12' "status fails" dcosforge status --node-timeout 12s
   tail -n 8 "$work/out"
@@ -93,7 +93,7 @@ sleep_for() {
   for node in "${@:2}"; do virsh -q resume "dcos-lab-$node"; done
 }
 
-# A task writes the time, which is compared with ours.
+# Whether the time that the app's task last wrote is less than 20 s behind this machine's.
 app_is_on_time() {
   local seen
   seen=$(on $agent cat /run/app-time | awk '{ print $NF }') && ((EPOCHSECONDS - seen < 20))
@@ -114,7 +114,8 @@ stage_sleep() {
   sleep_for 70 lxcm02 lxzk01 $agent
   wait_until_healthy
   expect 1 "the app is behind" app_is_on_time
-  # After a pause, the kernel's error estimate can exceed DC/OS's limit until chronyd's next poll.
+  # Retry until `status` passes: after a pause, the kernel's estimate of its clock's error can
+  # exceed DC/OS's limit until chronyd's next poll.
   expect 0 "without an outside source, status warns" until_true 300 findings
   printed 'clock warn: the nodes agree, but are .* behind this machine'
   workstation_clock no

@@ -6,7 +6,8 @@
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=tiny version=1.11.13 start=healthy reads=docs/lifecycle.md,docs/tutorial.md
 
-# run_block KIND TEXT
+# run_block KIND TEXT: runs a code block's TEXT. KIND is what follows its opening backticks, such as
+# "sh lab exit=10", and gives the expected exit code.
 run_block() {
   local code=${1##*[!0-9]}
   expect "${code:-0}" "${2%%$'\n'*}" bash -euo pipefail -c "$2"
@@ -50,5 +51,5 @@ run_page() {
 
 stage_lifecycle() { run_page docs/lifecycle.md; }
 
-# It adds an agent, so it is last.
+# The tutorial adds an agent, so it is last.
 stage_tutorial() { run_page docs/tutorial.md; }

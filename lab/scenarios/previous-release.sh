@@ -15,7 +15,7 @@ backup=$LAB_STATE/backup.tar.gz
 
 prepare() { build_commit; }
 
-# logins STATUS KEY: OpenSSH's exit code on every node.
+# logins STATUS KEY: checks that ssh with the key file of that name exits with STATUS on every node.
 logins() {
   local address ssh_key=$LAB_STATE/$2
   for address in "$bootstrap" "${masters[@]}" "${agents[@]}"; do
@@ -40,7 +40,8 @@ in_rack() {
   printed "^$1$"
 }
 
-# Each task logs its ID with the marker, which only the first one writes.
+# Whether the current task has read the ID that the app's first task left on the volume. Each task
+# logs its own ID and that one.
 task_has_read() {
   note_task && on lxb001 "grep -Fx '$task $(<"$LAB_STATE/first-task")' $volume/log"
 }
@@ -168,7 +169,7 @@ stage_reimage() {
 
 stage_reboot() {
   expect 0 "the cluster stops" dcosforge stop --yes
-  # `start` would apply the keys again.
+  # Start the VMs with virsh: `dcosforge start` would apply the SSH keys again, and hide their loss.
   local node
   for node in lxcm02 lxzk01 lxb001; do virsh -q start "dcos-lab-$node"; done
   wait_until_healthy

@@ -22,7 +22,7 @@ before_stage() { enter cluster; }
 
 machine_runs() { virsh -q domstate "$network-$(node_name "$1")" >/dev/null 2>&1; }
 
-# forget_recovery FILE
+# forget_recovery FILE: removes a recovered installer, and what an unfinished recovery of it left.
 forget_recovery() { rm -rf "$1" "$1.dcosforge-partial"; }
 
 # unpack_recovered FILE DIRECTORY: extracts its script, and each package into a directory.
@@ -113,7 +113,8 @@ stage_recover() {
   expect 1 "and not the secret" grep -rlF "$secret" "$work/recovered"
 }
 
-# The second run also finds the leftovers of the refused one.
+# `recover-installer` meets a file that was edited by hand, first on the node that it reads and then
+# on another. The second run also finds the leftovers of the first, which is refused.
 stage_edit() {
   forget_recovery edited.sh
   expect 8 "an edit on the agent is refused" \
@@ -122,7 +123,8 @@ stage_edit() {
   [ ! -e edited.sh ]
   expect 0 "an edit on the master is only named" \
     with_hand_edit "${masters[0]}" dcosforge recover-installer edited.sh --node lxb001
-  # Once the spare has joined, it may be the second node instead.
+  # Once the spare machine has joined, the agent's files may be compared with the spare's instead of
+  # the master's, and the edit is then not seen.
   lists "$spare" || printed 'libexec/dcos_install\.sh\.in'
   expect 0 "the result can be unpacked" unpack_recovered edited.sh "$work/edited"
   expect 1 "it has neither edit" grep -rlF "$edit_mark" "$work/edited"

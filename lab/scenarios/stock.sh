@@ -88,7 +88,7 @@ guests_have() {
 stage_first-boot() {
   [ -z "$(virsh -q list --all --name)" ] || expect 0 "destroy earlier VMs" forge destroy --yes
   expect 0 "the VMs boot" forge up --until machines
-  # The module fails at a machine's first boot; see image/stock/build.
+  # cloud-init's module `timezone` is set to fail at a machine's first boot; see image/stock/build.
   printed '([Ww]arning|WARN).*timezone'
   guests_have Enforcing active
   expect 0 "firewalld rejects connections" until_true 120 forge exec --all -- \
@@ -118,7 +118,7 @@ stage_host() {
   printed '10\.1\.1\.0/24 .*MASQUERADE'
 }
 
-# has_grown NODE: the image's file system has 1.5 GiB, the disk 8.
+# has_grown NODE: checks that the root file system has grown from the image's 1.5 GiB to 8 GiB.
 has_grown() {
   expect 0 "the root file system of $1 fills its disk" forge exec "$1" -- \
     df --block-size=G --output=source,size /
@@ -141,10 +141,12 @@ stage_logs() {
   not_printed 'line-280$'
 }
 
-# Prints the packet count of the rule that `with_rule` has put first.
+# Logs in to the bootstrap node, then prints the packet count of the rule that `with_rule` has put
+# first.
 login_and_count() { forge exec lxcm02 -- true && iptables -nvxL INPUT 1; }
 
-# The bootstrap node has no DC/OS, so it asks that server itself. Each lookup would take 10 s.
+# A login must not wait for a silent name server, where each lookup would take 10 s. The test uses
+# the bootstrap node, which has no DC/OS and so asks the network's name server directly.
 stage_resolver() {
   expect 0 "a login sends no query to the silent name server" \
     with_rule 'INPUT -s 10.1.1.8 -p udp --dport 53 -j DROP' login_and_count

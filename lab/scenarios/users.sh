@@ -8,7 +8,7 @@ first=daemon second=bin homes=/var/local
 
 prepare() { "$LAB_SOURCE/lib/install-packages" python3-yaml; }
 
-# as USER COMMAND...: in the user's home, with none of the lab's variables.
+# as USER COMMAND...: runs it as that user, in the user's home, with none of the lab's variables.
 as() {
   setpriv --reuid "$1" --regid "$1" --clear-groups env -i -C "$homes/$1" HOME="$homes/$1" \
     PATH="$homes/share:/usr/bin:/bin" LD_LIBRARY_PATH="$homes/share" "${@:2}"
@@ -33,7 +33,8 @@ with open("dcosforge.yaml", "w") as file:
     "$homes/share" "$DCOSFORGE_LAB_ACCELERATOR" "$(<"$LAB_SOURCE/dcosforge.yaml")"
 }
 
-# A restart would change a domain's ID, which is in its XML.
+# Prints the first user's domains and volumes, for a later comparison. A restart would show too,
+# because it changes the ID in a domain's XML.
 first_cluster() {
   local node
   for node in lxcm02 lxzk01 lxb001; do virsh dumpxml "dcos_gsi-$node"; done

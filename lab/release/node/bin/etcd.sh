@@ -5,13 +5,15 @@ set -o errexit -o nounset
 home=/var/lib/dcos/etcd
 address=$(/opt/mesosphere/bin/detect_ip)
 nodes=$(<"$home/initial-nodes")
-# DC/OS's recovery from a lost quorum writes `new --force-new-cluster` there.
+# This is an array because DC/OS's recovery from a lost quorum writes two words to the file: `new
+# --force-new-cluster`.
 read -ra state <<<"$(<"$home/initial-state")"
 # In ms, five times the defaults that DC/OS keeps: an emulated master can stall for seconds.
 timing=(--heartbeat-interval 500 --election-timeout 5000)
 
-# --peer-auto-tls keeps a certificate that it finds (`SelfCert` in pkg/transport/listener.go). Its
-# own has a P-521 key, whose handshakes are so slow in emulation that they time out and pile up.
+# Make a P-256 certificate, which --peer-auto-tls keeps (`SelfCert` in pkg/transport/listener.go).
+# etcd's own has a P-521 key, whose handshakes are so slow in emulation that they time out and pile
+# up.
 peer=$home/default.etcd/fixtures/peer
 if [[ ! -s $peer/cert.pem || ! -s $peer/key.pem ]]; then
   (umask 077 && mkdir -p "$peer")
