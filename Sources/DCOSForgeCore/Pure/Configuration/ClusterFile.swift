@@ -42,7 +42,7 @@ extension ClusterFile {
   }
 
   struct Imported: Hashable, Sendable {
-    /// The cluster's ID, or nil if it is not imported.
+    /// DC/OS's own ID for the cluster, or nil if the cluster is not imported.
     var clusterID: String?
     var variant: ImportedSpec.Variant?
     var bootstrapURL: String?

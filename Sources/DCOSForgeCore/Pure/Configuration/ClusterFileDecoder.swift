@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeRedaction
 import ForgeSupport
 
-/// A decoder of a YAML tree by a table of keys, which collects all errors and warnings.
+/// A decoder that reads YAML as a list of ``Key`` values defines, and collects every finding.
 struct ClusterFileDecoder {
   static let maximumFindings = 200
 
@@ -196,7 +196,7 @@ struct ClusterFileDecoder {
     }
   }
 
-  /// Decodes a sequence of scalars or, with `orOne`, a single one. Nil means it is all invalid.
+  /// Decodes a list of scalars or, with `orOne`, a single one. Nil means the whole node is invalid.
   mutating func list<Value>(
     _ node: YAMLNode, of type: ScalarType<Value>, orOne: Bool, at path: String
   ) -> [Value]? {

@@ -2,8 +2,8 @@ import ForgeModel
 
 /// The rules for the settings that cloud-init applies to a VM.
 extension ClusterRules {
-  /// The size of `ssh.authorized_keys` above which to warn. `json_lines` in settings.sh reads back
-  /// at most 300 kB from a node, which must also cover keys that were added by hand.
+  /// The size of `ssh.authorized_keys` above which to warn. dcosforge reads at most 300 kB of keys
+  /// back from a node (`json_lines` in settings.sh), including those that were added by hand.
   private static let maximumKeyListBytes = 250_000
   /// Linux's `HOST_NAME_MAX`, in bytes.
   private static let hostnameLimit = 64

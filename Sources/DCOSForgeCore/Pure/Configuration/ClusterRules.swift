@@ -8,7 +8,7 @@ struct ClusterRules {
   /// The numbers of masters that DC/OS accepts.
   static let masterCounts = [1, 3, 5, 7, 9]
 
-  /// The most warnings per ID for list items, so that a long list avoids `too-many-findings`.
+  /// The most warnings that one rule gives about list items, so that they leave room for others.
   static let maximumItemWarnings = 20
 
   let file: ClusterFile

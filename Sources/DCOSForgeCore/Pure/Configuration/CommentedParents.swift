@@ -22,7 +22,7 @@ enum CommentedParents {
     }
   }
 
-  /// Adds a `commented-parent` finding for each such setting, in place of other errors on its line.
+  /// Adds an error for each setting in a commented-out section, replacing its line's other errors.
   static func explaining(_ findings: [Finding], in source: SourceText, file: String) -> [Finding] {
     var findings = findings
     var open: [Line] = []

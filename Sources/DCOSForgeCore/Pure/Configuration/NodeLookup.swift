@@ -62,7 +62,7 @@ package struct NodeLookup: Sendable {
     return (found, unknown)
   }
 
-  /// Returns the named nodes in file order. The error for an unknown name includes `observed`.
+  /// Returns the named nodes in file order. `observed` is a detail for an unknown name's error.
   package func nodes(_ texts: [String], observed: String = "") throws(ForgeError) -> [NodeSpec] {
     let (found, unknown) = try find(texts)
     guard let word = unknown.first else { return spec.nodes.filter { found.contains($0.name) } }

@@ -31,7 +31,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
       }
     }
 
-    /// The longest expansion. Validating it suffices, because all use the same kinds of characters.
+    /// The piece's longest text. If a node name is valid with it, it is valid with the others too.
     var longest: String {
       switch self {
       case .text(let text): String(text)

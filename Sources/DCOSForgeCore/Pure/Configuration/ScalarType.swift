@@ -90,7 +90,7 @@ extension ScalarType where Value == Bool {
 extension ScalarType where Value: CaseIterable & RawRepresentable, Value.RawValue == String {
   static var choice: ScalarType { choice(or: []) { Value(rawValue: $0.lowercased()) } }
 
-  /// Returns the type of the cases that `read` parses. The JSON Schema also lists the aliases.
+  /// Returns the type for an enum whose names `read` parses. The JSON Schema also lists `aliases`.
   static func choice(
     or aliases: [String], _ read: @escaping @Sendable (String) -> Value?
   ) -> ScalarType {
@@ -116,7 +116,7 @@ extension ScalarType where Value == NodeRole {
 }
 
 extension ScalarType where Value == String {
-  /// The name of a health check as `status` shows it, except those of the quorum.
+  /// The name of a check to ignore, as `status` shows it. The quorum's checks cannot be ignored.
   static var healthCheck: ScalarType {
     let check = ScalarType<HealthComponent>.choice
     return ScalarType(

@@ -44,8 +44,8 @@ package struct SourceText: Hashable, Sendable {
   }
 
   /// Returns a hint about the first invisible character on the line, outside comments. `orBefore`
-  /// also searches the previous line, and earlier ones for characters that look like spaces. Those
-  /// turn a key into plain text, and the YAML parser reports the error only where that text ends.
+  /// also searches the previous line, and earlier lines for lookalikes of a space. A lookalike
+  /// turns a key into plain text, and the YAML parser reports an error only where that text ends.
   package func hiddenCharacter(near position: SourcePosition, orBefore: Bool) -> String? {
     for distance in 0...(orBefore ? Self.lookahead : 0) {
       let number = position.line - distance

@@ -110,7 +110,7 @@ package struct Starter: Sendable {
     file.image.source.location = try Self.read(image, .pathOrURL, "--image")
   }
 
-  /// Names the nodes, with the default host numbers if those fit, or else consecutive ones.
+  /// Names the nodes, and gives them the default addresses if those fit, or else consecutive ones.
   private mutating func place(masters: Int, agents: Int) throws(ForgeError) {
     let cidr = file.network.cidr
     let size = 1 << (32 - cidr.prefixLength)
@@ -161,7 +161,7 @@ package struct Starter: Sendable {
         .map(adjustedForStarter).filter { $0.name != "imported" })
   }
 
-  /// Returns the key with an example that fits this cluster, uncommented if it is not the default.
+  /// Fits the key's example to this cluster, and uncomments the key if it differs from `standard`.
   private func adjustedForStarter(
     _ key: KeyDescription, _ standard: KeyDescription
   ) -> KeyDescription {

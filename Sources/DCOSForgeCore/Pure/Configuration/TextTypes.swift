@@ -9,7 +9,7 @@ extension ScalarType where Value == String {
     ScalarType(name, pattern: pattern, write: { $0 }, read: { isValid($0) ? $0 : nil })
   }
 
-  /// Returns a type for ASCII words. `first` and `rest` are regular-expression character classes.
+  /// Returns a type for ASCII words, given character classes for the `first` byte and the `rest`.
   private static func word(
     _ name: String, first: String, rest: String, length: ClosedRange<Int>
   ) -> ScalarType {

@@ -55,7 +55,7 @@ package enum ClusterPort: Int, CaseIterable, Sendable {
     }
   }
 
-  /// The listening unit, if a master may lack it before an upgrade or because it is disabled.
+  /// The systemd unit behind the port if a master may lack it (before an upgrade, or if disabled).
   package var optionalUnit: String? {
     switch self {
     case .etcdPeer, .etcdClient: "dcos-etcd.service"

@@ -31,7 +31,7 @@ package struct DCOSUnit: Hashable, Sendable {
   package var needs: [Need] = []
   /// What the running unit needs in order to pass its health check.
   package var uses: [Need] = []
-  /// Whether the unit waits with `test`, which fails without a message.
+  /// Whether the unit checks a need with the shell's `test`, so that a failed start logs no reason.
   package var waitsSilently = false
 
   package init(_ name: String, _ duty: Duty = .always) {
@@ -68,23 +68,23 @@ private struct Table {
 
   // MARK: commands that run before a start
 
-  /// The needs of `check-time`.
+  /// The needs of a unit that runs DC/OS's `check-time` before it starts.
   private let clock = [Need.host(.clock)]
-  /// The needs of `ping ready.spartan`, a name that only dcos-net resolves.
+  /// The needs of a unit that first pings `ready.spartan`, a name that only dcos-net resolves.
   private let names = [Need.unit("dcos-net.service")]
   private let quorum = [Need.masters(.exhibitor)]
   private let leader = [Need.masters(.mesosMaster)]
-  /// The needs of `ping leader.mesos`.
+  /// The needs of a unit that first pings `leader.mesos`.
   private var leaderName: [Need] { names + leader + [.masters(.mesosDNS)] }
-  /// The needs of `bootstrap`, which waits for ZooKeeper on a master, and for nothing on an agent.
+  /// The needs of DC/OS's `bootstrap` program: ZooKeeper on a master, and nothing on an agent.
   private var bootstrap: [Need] {
     role == .master ? [.unit("dcos-exhibitor.service")] + quorum : []
   }
-  /// The needs of a `bootstrap` that reads the cluster's ID from ZooKeeper, which an agent finds by
-  /// name.
+  /// The needs of the `bootstrap` program when it reads the cluster's ID from ZooKeeper. An agent
+  /// finds ZooKeeper through DNS.
   private var clusterID: [Need] { role == .master ? bootstrap : names + quorum }
 
-  /// etcd, which Calico finds under a name that dcos-net resolves.
+  /// The needs of Calico's units: etcd, which they find under a name that dcos-net resolves.
   private var calicoStore: [Need] { names + [.anyMaster("dcos-etcd.service")] }
 
   // MARK: kinds of unit
@@ -122,7 +122,7 @@ private struct Table {
       service("net-watchdog"), service("pkgpanda-api"),
     ]
     units += timed("gen-resolvconf") + timed("checks-poststart") + timed("logrotate-\(side)")
-    // A master's dcos-diagnostics is asked on its TCP port, which starts nothing.
+    // A master's dcos-diagnostics must always run, as a request to its TCP port starts nothing.
     let diagnostics = service(
       "diagnostics", role == .master ? .always : .onConnection, needs: bootstrap)
     units += [diagnostics, socket("diagnostics")] + listening("log-\(side)")
@@ -167,7 +167,7 @@ private struct Table {
     return units
   }
 
-  /// The units that manage logins, and those that arrived with them in 1.13.
+  /// The units that manage logins and, since DC/OS 1.13, their database and the UI update service.
   private var identity: [DCOSUnit] {
     guard version.hasBouncer else { return [service("oauth", needs: bootstrap)] }
     let database = bootstrap + [.unit("dcos-cockroach.service")]

@@ -46,7 +46,8 @@ extension DCOSVersion {
   /// before, as in a drain.
   package var releasesVolumesOfGoneAgents: Bool { self >= DCOSVersion(1, 13, 0) }
 
-  /// Whether `gen/dcos-config.yaml` sets `MESOS_SLAVE_REMOVAL_RATE_LIMIT=1/20mins`.
+  /// Whether Mesos removes at most one lost agent in 20 minutes (`MESOS_SLAVE_REMOVAL_RATE_LIMIT`
+  /// in `gen/dcos-config.yaml`).
   package var limitsAgentRemoval: Bool { self < DCOSVersion(1, 12, 0) }
 
   /// Whether an agent that was drained without tasks drops its next task (MESOS-10118).

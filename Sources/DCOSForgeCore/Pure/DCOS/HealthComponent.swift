@@ -1,12 +1,12 @@
 package import ForgeModel
 
 /// A part of a node, or of DC/OS on it, whose health is reported separately. The order is that of
-/// `status` and of DC/OS's troubleshooting guide. It does not say what causes what; ``DCOSUnit``
-/// does.
+/// `status` and of DC/OS's troubleshooting guide. It implies no dependencies, which are in
+/// ``DCOSUnit``.
 package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   /// The libvirt domain that carries the node's metadata.
   case machine
-  /// The planned IP address, compared with the DHCP lease, the actual one and the one DC/OS uses.
+  /// The node's IP address, which must agree in the cluster file, DHCP, the node itself and DC/OS.
   case address
   case ssh
   /// The time synchronization, and the offset from the other nodes.
@@ -67,7 +67,8 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
 
   package var isDCOSService: Bool { self >= .exhibitor && self <= .nodeChecks }
 
-  /// Returns the systemd units. `otherUnits` and `nodeChecks` list none, but cover all the rest.
+  /// Returns the component's systemd units. `otherUnits` and `nodeChecks` have no fixed list,
+  /// because they cover the DC/OS units that no other component lists.
   package func units(for role: NodeRole) -> [String] {
     switch self {
     case .machine, .address, .ssh, .disk, .connectivity, .frameworks, .taskLaunch, .installer: []

@@ -2,7 +2,7 @@ import ForgeSupport
 
 /// Checks of the text of DC/OS's `ip-detect` script, which do not run it.
 package enum IPDetectScript {
-  /// Returns the problems of a script whose line endings are converted as the installer does.
+  /// Returns a script's problems. Its line endings must already be LF, as the installer makes them.
   package static func findings(_ script: [UInt8]) -> [String] {
     guard !script.isEmpty else { return ["the file is empty"] }
     if let encoding = SavedText.foreignEncoding(of: script) {

@@ -21,8 +21,8 @@ package struct InstallerHeader {
   /// The DC/OS version, or nil if the installer is not a known open-source release.
   package var version: DCOSVersion? { DCOSVersion(Self.releases[commit ?? ""] ?? "") }
 
-  /// The versions by their tag's commit in `dcos/dcos`. 1.13.10, 2.1.1 and 2.1.3 have only a
-  /// branch.
+  /// The DC/OS versions by the commit of their tag in `dcos/dcos`. 1.13.10, 2.1.1 and 2.1.3 have no
+  /// tag, so their commits come from their branches.
   private static let releases: [String: String] = [
     "14509fe1e7": "1.7.0", "586c049686": "1.8.0", "c1915a9f9f": "1.8.1",
     "4cfc235259": "1.8.2", "636f8b7228": "1.8.3", "e64024af95": "1.8.4",

@@ -29,7 +29,7 @@ package struct LogSource: Hashable, Sendable {
     component.isDCOSService || !component.units(for: .master).isEmpty
   }
 
-  /// The units that install DC/OS on a node: three of DC/OS, and the one that wraps them.
+  /// The units that install DC/OS on a node: DC/OS's three, and dcosforge's wrapper around them.
   static let installUnits = [
     "dcos-download.service", "dcos-link-env.service", "dcos-setup.service",
     "dcosforge-install.service",

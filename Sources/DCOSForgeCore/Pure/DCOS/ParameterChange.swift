@@ -9,7 +9,8 @@ package enum ParameterChange: Hashable, Sendable {
   /// An impossible change, with what it would break.
   case forbidden(String)
 
-  /// Classifies a parameter or a file like `genconf/ip-detect`. ``UpgradePaths`` covers versions.
+  /// Classifies a change to a parameter, or to a file such as `genconf/ip-detect`. A change of the
+  /// DC/OS version is judged by ``UpgradePaths`` instead.
   package static func of(_ parameter: String) -> ParameterChange {
     rows.first { $0.covers(parameter) }?.change ?? unknown
   }

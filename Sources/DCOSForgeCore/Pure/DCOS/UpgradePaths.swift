@@ -86,7 +86,7 @@ package enum UpgradePaths {
     (0...newest.patch).reversed().map { DCOSVersion(newest.major, newest.minor, $0) }
   }
 
-  /// Returns the versions in between that their release notes, or the next ones, advise skipping.
+  /// Returns the versions in between to skip, as their own or the next version's release notes say.
   package static func avoided(from: DCOSVersion, to: DCOSVersion) -> [DCOSVersion] {
     [
       DCOSVersion(1, 13, 0), omittedRelease, DCOSVersion(2, 0, 0), DCOSVersion(2, 0, 3),

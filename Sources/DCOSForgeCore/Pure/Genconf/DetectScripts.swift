@@ -3,7 +3,7 @@ import ForgeModel
 /// The address detection scripts, such as `ip-detect`, that a config.yaml refers to. The lookup
 /// follows `calculate_ip_detect_contents` and related functions in `gen/calc.py`.
 package struct DetectScripts {
-  /// The parameter for each script's path, and the one that gives its text instead.
+  /// For each script, the parameter with its path, and the alternative parameter with its text.
   static let parameters = [
     (path: "ip_detect_filename", text: "ip_detect_contents"),
     (path: "ip_detect_public_filename", text: "ip_detect_public_contents"),

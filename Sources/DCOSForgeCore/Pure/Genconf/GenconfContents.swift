@@ -28,7 +28,7 @@ package struct GenconfContents: Sendable {
     case impossible
   }
 
-  /// Looks up a path as the installer would, from `/`, where its container has `genconf`.
+  /// Looks up a path as the installer would. It runs in `/` of a container that has `/genconf`.
   func find(_ path: String) -> Finding {
     guard path.unicodeScalars.allSatisfy({ $0.isASCII && $0 != "\0" }) else { return .impossible }
     guard !path.isEmpty else { return .missing }
@@ -58,7 +58,7 @@ package struct GenconfContents: Sendable {
     String(validating: bytes, as: UTF8.self) != nil
   }
 
-  /// Returns the advice for a missing file. DC/OS needs `genconf/ip-detect` even without its key.
+  /// Returns the advice for a missing file. `genconf/ip-detect` is needed even if no key names it.
   static func fix(of path: String) -> String {
     path == defaultScript ? "add the file" : "add the file or remove the key"
   }

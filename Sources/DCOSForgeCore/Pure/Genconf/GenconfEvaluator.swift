@@ -11,8 +11,8 @@ package struct GenconfEvaluator: Sendable {
   private let parameters: [GenconfParameter]
   private let known: Set<String>
 
-  /// Creates an evaluator that also reports parameters that `installed` reads and `version`
-  /// ignores.
+  /// Creates an evaluator for `version`. For an upgrade from `installed`, it also reports the
+  /// parameters that only the installed version reads.
   package init(version: DCOSVersion, installed: DCOSVersion? = nil) {
     self.version = version
     self.installed = installed
@@ -21,8 +21,8 @@ package struct GenconfEvaluator: Sendable {
   }
 
   /// Returns DC/OS's verdict and dcosforge's own findings, except those with `silenced` IDs.
-  /// `isSSH` adds the rules of DC/OS's SSH installer, which was removed in 2.0. Source positions
-  /// name `file`, and refer to `written` if that differs from `config`.
+  /// `isSSH` adds the rules of DC/OS's SSH installer, which was removed in 2.0. Positions name
+  /// `file`, and point into `written`, the operator's text before dcosforge completed it, if given.
   package func evaluate(
     config: [UInt8], file: String, files: GenconfContents, isSSH: Bool = false,
     cluster: ClusterSpec? = nil, silenced: Set<String> = [], written: [UInt8]? = nil

@@ -64,8 +64,8 @@ package struct PracticeCopy: Sendable {
       own.insert(source.network.gateway)
     }
     var found: Set<String> = []
-    // `no_proxy` and `exhibitor_admin_password` are not omitted for their own content, because
-    // neither makes a node connect to another machine.
+    // `no_proxy` and `exhibitor_admin_password` are skipped even if they contain one of the
+    // original's addresses, because neither makes a node connect to another machine.
     for name in names where name != "no_proxy" && name != "exhibitor_admin_password" {
       let named = addresses(in: given[name] ?? "")
       let isClusterSpecific =

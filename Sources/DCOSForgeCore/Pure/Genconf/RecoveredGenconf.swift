@@ -2,13 +2,13 @@ import ForgeConfiguration
 package import ForgeModel
 
 /// The `genconf/` directory that a cluster was installed from, rebuilt from a node's files. The
-/// same input always produces the same bytes, which `adopt` relies on.
+/// same input always produces the same bytes, which `dcosforge adopt` relies on.
 package struct RecoveredGenconf: Sendable {
   /// The contents of `genconf/cluster.yaml`, including any secrets.
   package let config: [UInt8]
-  /// The detection scripts, and any check programs once downloaded, by path in `genconf/`.
+  /// Scripts such as `ip-detect` and, once downloaded, `check_bins/*`, by path in `genconf/`.
   package var scripts: [String: [UInt8]]
-  /// The script path parameters that were reset because they named no file directly in `genconf/`.
+  /// Parameters such as `ip_detect_filename` that were reset for naming no plain `genconf/NAME`.
   package private(set) var movedPaths: Set<String> = []
   /// The detection scripts as DC/OS generated them, before any edits, by their configured paths.
   package private(set) var originalScripts: [String: [UInt8]] = [:]
@@ -24,9 +24,9 @@ package struct RecoveredGenconf: Sendable {
     ("ip6_detect_filename", "ip6-detect", "detect_ip6"),
   ]
 
-  /// Rebuilds the directory. `files` has `user.config.full.yaml` under `config`, DC/OS's generated
-  /// script parameters under `generated`, and the scripts of `/opt/mesosphere/bin` under their
-  /// names.
+  /// Rebuilds the directory from a node's `files`. The key `config` holds `user.config.full.yaml`,
+  /// `generated` holds parameters such as `ip_detect_contents` as DC/OS generated them, and a key
+  /// such as `detect_ip` holds that script from `/opt/mesosphere/bin`.
   package init(_ files: [String: [UInt8]], of node: String) throws(ForgeError) {
     let reading = YAMLReader().read(files["config"] ?? [], file: "user.config.full.yaml")
     let unreadable = ForgeError(
@@ -67,7 +67,7 @@ package struct RecoveredGenconf: Sendable {
     config = Array(lines.joined().utf8)
   }
 
-  /// Extracts a script from its entry, a JSON string of the script's `yaml.dump` (`gen/calc.py`).
+  /// Decodes a script from its `"parameter":` line, a JSON string that holds YAML (`gen/calc.py`).
   private static func script(_ parameter: String, in entries: [UInt8]) -> [UInt8]? {
     let key = Array("\"\(parameter)\":".utf8)
     guard let entry = entries.split(separator: 0x0A).first(where: { $0.starts(with: key) }),

@@ -40,8 +40,8 @@ extension ShippedGenconf {
   /// The placeholder for the cluster file's resolvers. The key cannot be omitted, because DC/OS
   /// would then default to Google's servers.
   private static let resolvers = "${network.resolvers}"
-  /// The placeholder for the first master's address. If the script runs unexpanded, the RFC 5737
-  /// fallback address selects the default route.
+  /// The placeholder for the first master's address in `ip-detect`. If the script runs unexpanded,
+  /// it falls back to an address that no real network uses (RFC 5737), and so to the default route.
   private static let peer = "${FIRST_MASTER:-192.0.2.1}"
   private static let peerNote = (
     starter: "dcosforge fills in that master's address from the cluster file.",

@@ -3,9 +3,9 @@ package import ForgeModel
 
 extension WrittenParameter {
   /// Returns the top-level parameters of a DC/OS configuration, in file order. In a block-style
-  /// file, each keeps its original lines, because earlier releases recorded those lines as the
-  /// input of DC/OS's installation files. A file that is not a mapping counts as a single
-  /// parameter.
+  /// file, each keeps its original lines, because earlier releases of dcosforge recorded those
+  /// lines as what DC/OS's installation files were generated from. A file that is not a mapping
+  /// counts as a single parameter.
   package static func all(in config: [UInt8]) -> [WrittenParameter] {
     let values = ParameterValue.all(in: config)
     var parameters = written(in: config)

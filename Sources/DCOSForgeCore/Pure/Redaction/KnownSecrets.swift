@@ -2,7 +2,7 @@
 struct KnownSecrets: Sendable {
   /// The secrets, by their first eight bytes.
   private let secrets: [UInt64: [[UInt8]]]
-  /// Whether a secret may start with eight bytes, by their hash. It is cheaper than a dictionary.
+  /// Flags for the hashes of the secrets' first eight bytes, which spare most lookups in `secrets`.
   private let prefixFilter: [Bool]
   /// The length in bytes below which a secret is ignored.
   private static let minimumLength = 20

@@ -162,7 +162,7 @@ extension Redaction {
   }
 }
 
-/// Redacted output whose earlier lines can be hidden when a private key's end marker follows.
+/// Redacted output in which key lines without a PEM header are hidden once the `END` line appears.
 private struct RedactedPage {
   var bytes: [UInt8] = []
   /// The ranges of each log source's latest consecutive lines that look like key data.

@@ -6,7 +6,7 @@ extension SecretScanner {
   static let blanks = ByteSet(" \t")
   /// The characters that may precede a name that still counts as the first word of its line.
   static let lead = ByteSet(" \t-#;+>*/$\"'")
-  /// The characters that may follow the name in a pair: quotes, backslashes and Erlang's `>>`.
+  /// The characters after the name in a pair like `('password', 'x')`, including Erlang's `>>`.
   static let closing = ByteSet("\\\"'>")
   /// The characters between a pair's opening bracket and its name, as in `(u'`, `{<<"` and `{:`.
   static let opening = ByteSet("\\\"'<:ub")

@@ -208,7 +208,7 @@ extension SecretScanner {
     return isPath ? path.endIndex : nil
   }
 
-  /// Returns whether a short name has no secret, as in `pass=12`, `PASS: a test` or `PWD=/root`.
+  /// Returns whether a short keyword has a harmless value: `pass=12`, `PASS: a test`, `PWD=/root`.
   func isCountOrPath(behind name: Range<Int>) -> Bool {
     guard let value = value(of: name), value < end else { return false }
     let text = bytes[(pastQuote(from: value) ?? value)..<end]

@@ -8,7 +8,7 @@ enum OpenSecret: Sendable {
   case text(quote: UInt8, lines: Int)
   /// The whole next line.
   case line
-  /// The content of a `value` key within the next `lines` lines.
+  /// The content of a `value` key within `lines` lines, after a line such as `name: DB_PASSWORD`.
   case value(lines: Int)
 }
 
@@ -23,9 +23,9 @@ enum ValueExtent {
   case line
 }
 
-/// A scanner that finds the secrets in one line. The line is untrusted, so the running time is
-/// linear for any input: each lookahead is either redacted and skipped, or ends before the next one
-/// of its kind starts.
+/// A scanner that finds the secrets in one line. The line is untrusted, so the running time must be
+/// linear for any input. Text that is searched ahead is therefore either redacted and skipped, or
+/// never searched again for the same kind of secret.
 struct SecretScanner {
   struct Secret {
     let range: Range<Int>

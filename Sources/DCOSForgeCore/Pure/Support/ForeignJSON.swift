@@ -4,9 +4,9 @@ package import FoundationEssentials
 package enum ForeignJSON {
   /// The maximum nesting depth. The output of the nodes' tools has about ten levels.
   package static let depthLimit = 100
-  /// The default maximum number of values. Each takes up to 100 bytes to decode, however short.
+  /// The default limit on a document's values. Even a short one takes up to 100 bytes of memory.
   package static let valueLimit = 300_000
-  /// The maximum number of values for up to 64 MB. Real documents have one for every 16 bytes.
+  /// The limit on values in a document of up to 64 MB. Real ones average one value per 16 bytes.
   package static let largeValueLimit = 8_000_000
 
   package static func decode<Value: Decodable>(

@@ -1,6 +1,5 @@
 import CCrypto
 
-/// An incremental SHA-256 hash.
 @safe package struct SHA256: ~Copyable {
   package static var library: String {
     "libcrypto " + (unsafe String(cString: ccrypto_version()))

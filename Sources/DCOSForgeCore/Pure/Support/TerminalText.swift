@@ -55,7 +55,7 @@ extension Unicode.Scalar {
 extension Substring.UnicodeScalarView {
   /// Removes what follows an ESC (ECMA-48, sections 5.3 to 5.6), but never a line feed.
   fileprivate mutating func dropEscapeSequence() {
-    // A title or link ends with BEL, or with an ESC and a backslash, which is a sequence itself.
+    // `ESC ]` starts a title or link. It ends with BEL, or with `ESC \`, which is dropped next.
     guard first != "]" else {
       self = drop { $0 >= " " }
       if first == "\u{07}" { removeFirst() }
@@ -91,7 +91,7 @@ extension String {
     return text.replacing("\t", with: " ").replacing("\n", with: "\u{FFFD}")
   }
 
-  /// The text with `\uXXXX` for each terminal control character. JSON keeps its meaning.
+  /// The text with `\uXXXX` for each terminal control character. JSON text still decodes the same.
   package var escaped: String {
     guard unicodeScalars.contains(where: \.controlsTerminal) else { return self }
     var text = ""

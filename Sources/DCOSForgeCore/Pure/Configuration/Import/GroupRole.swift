@@ -23,7 +23,7 @@ struct GroupRole: Hashable {
     self.certainty = certainty
   }
 
-  /// Infers the role from a name without unrelated words. `jenkins_slaves` implies none.
+  /// Infers the role from a group's name. An unrelated word, as in `jenkins_slaves`, gives nil.
   init?(group: String) {
     let exact: [String: NodeRole] = [
       "masters": .master, "agents_private": .agent, "agents_public": .publicAgent,

@@ -132,7 +132,7 @@ struct InventoryReader {
     self.file = file
   }
 
-  /// Returns an error for a line, which names any invisible character in it.
+  /// Returns an error about a line of the file, and names any invisible character on that line.
   func fault(_ summary: String, line: Int, _ advice: String) -> ForgeError {
     let text = source.line(at: SourcePosition(file: file, line: line, column: 1)) ?? ""
     let hidden = text.unicodeScalars.filter { !$0.isASCII }.compactMap { SavedText.name(of: $0) }
@@ -279,7 +279,7 @@ struct InventoryReader {
     return found.map(\.host)
   }
 
-  /// Warns about hosts without a role. An inventory may list a whole site, so none is contacted.
+  /// Warns about hosts without a role. They are skipped, as an inventory may list a whole site.
   private mutating func warnOfHostsWithoutRole(besides known: Set<String>) {
     var named: Set<String> = []
     let skipped = entries.filter { entry in

@@ -1,6 +1,6 @@
 import ForgeSupport
 
-/// The formulas of the computed parameters that can fail, or whose values enable others.
+/// The formulas of the computed parameters that can fail, or that make DC/OS read other parameters.
 extension GenconfParameters {
   typealias Inputs = GenconfFormula.Inputs
 
@@ -83,12 +83,13 @@ extension GenconfParameters {
     return ""
   }
 
-  /// The formula since 1.11.9, which never fails because DC/OS disables IPv6 overlays without IPv6.
+  /// `dcos_overlay_network_json` since DC/OS 1.11.9. It never fails, because DC/OS disables IPv6
+  /// overlay networks if IPv6 is off.
   static let overlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
     (inputs: Inputs) throws(GenconfError) in inputs["dcos_overlay_network"]
   }
 
-  /// The formula up to 1.11.2, which rejects custom IPv6 overlays when IPv6 is off.
+  /// `dcos_overlay_network_json` up to DC/OS 1.11.2. Custom IPv6 networks fail if IPv6 is off.
   static let oldOverlayFormula = GenconfFormula(["dcos_overlay_network", "enable_ipv6"]) {
     (inputs: Inputs) throws(GenconfError) in
     let network = inputs["dcos_overlay_network"]

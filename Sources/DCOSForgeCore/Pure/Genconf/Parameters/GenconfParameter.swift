@@ -86,9 +86,9 @@ indirect enum GenconfOrigin: Sendable {
   case fixed(String)
   /// A computed value that the operator must not set.
   case fixedBy(GenconfFormula)
-  /// A `fixedBy` formula if the named parameter has the given value, and otherwise the last origin.
+  /// Like `fixedBy` if the named parameter has the value `is`. Otherwise the nested origin applies.
   case fixedIf(String, is: String, GenconfFormula, GenconfOrigin)
-  /// The origin of the first span that contains the DC/OS version.
+  /// An origin that depends on the DC/OS version. The first matching version range applies.
   case varying([(GenconfSpan, GenconfOrigin)])
 
   func chosen(for version: DCOSVersion) -> GenconfOrigin {
@@ -108,7 +108,7 @@ indirect enum GenconfUse: Sendable {
   case when([[GenconfSwitch]])
   /// A parameter that only DC/OS's SSH installer reads.
   case ssh
-  /// The use of the first span that contains the DC/OS version.
+  /// A condition that depends on the DC/OS version. The first matching version range applies.
   case varying([(GenconfSpan, GenconfUse)])
 
   func chosen(for version: DCOSVersion) -> GenconfUse {

@@ -167,7 +167,7 @@ extension GenconfParameters {
       "not 1024, which the overlay uses; DC/OS does not check this"),
   ]
 
-  /// Returns a use that requires the switches, and `calico_enabled` in the versions that have it.
+  /// Returns the condition for a Calico parameter: `switches`, and `calico_enabled` if it exists.
   private static func calicoUse(_ switches: [GenconfSwitch]) -> GenconfUse {
     let enabled = GenconfSwitch(name: "calico_enabled", value: "true")
     return .varying([

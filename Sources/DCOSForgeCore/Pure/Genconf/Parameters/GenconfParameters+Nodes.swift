@@ -235,7 +235,7 @@ extension GenconfParameters {
       "the built-in DC/OS checks", "leave it unset and use custom_checks"),
   ]
 
-  /// Returns a Boolean rule for the span only, because older versions do not validate the value.
+  /// Returns a rule that requires a Boolean only in `span`. Older DC/OS versions accept any value.
   private static func boolean(in span: GenconfSpan) -> GenconfRule {
     GenconfRule("true or false") { (value, setting) throws(GenconfError) in
       if span.contains(setting.version) { try GenconfRule.boolean.check(value, setting) }

@@ -1,6 +1,5 @@
 /// The string operations of the installer's Python 3.6, following its language reference.
 enum PythonText {
-  /// Emulates Python's `str.isspace`.
   static func isSpace(_ scalar: Unicode.Scalar) -> Bool {
     scalar.properties.isWhitespace || (0x1C...0x1F).contains(scalar.value)
   }

@@ -1,7 +1,7 @@
 import ForgeConfiguration
 import ForgeModel
 
-/// The settings behind the parameters that DC/OS reports, which may be computed or missing ones.
+/// A lookup of the setting to blame when DC/OS reports a parameter that is computed or missing.
 struct GenconfCauses {
   let version: DCOSVersion
   let document: PythonYAML.Document
@@ -50,7 +50,7 @@ struct GenconfCauses {
     ["true", "false"].contains(value) ? "'\(value)'" : value
   }
 
-  /// Returns this version's definition, because another may define the same name differently.
+  /// Returns the parameter as this DC/OS version defines it. Other versions may differ.
   private func parameter(_ name: String) -> GenconfParameter? {
     GenconfParameters.all.first { $0.name == name && $0.span.contains(version) }
   }

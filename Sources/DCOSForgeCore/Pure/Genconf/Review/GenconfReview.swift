@@ -136,7 +136,7 @@ struct GenconfReview {
     "external_certificate_validity_days": "enterprise only", "customer_key": "no longer read",
   ]
 
-  /// The parameter for each key of DC/OS's web installer, last shipped in 1.10.
+  /// The current names for keys of DC/OS's web installer, which last shipped in DC/OS 1.10.
   private static let renamed = [
     "ip_detect_path": "ip_detect_filename", "ip_detect_public_path": "ip_detect_public_filename",
   ]

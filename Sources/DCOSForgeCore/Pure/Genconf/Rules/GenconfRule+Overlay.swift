@@ -45,7 +45,8 @@ extension GenconfRule {
     }
   }
 
-  /// Validates the VTEP settings. Since 2.1, both subnets are required, whatever the overlays.
+  /// Validates the overlay network's tunnel endpoints (VTEP). DC/OS 2.1 and later require the IPv4
+  /// and the IPv6 subnet, even if no overlay network uses them.
   private static func checkTunnels(of overlay: PythonValue, _ version: DCOSVersion)
     throws(GenconfError)
   {

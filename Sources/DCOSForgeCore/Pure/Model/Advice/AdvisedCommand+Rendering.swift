@@ -1,7 +1,7 @@
 internal import FoundationEssentials
 
 extension AdvisedCommand: CustomStringConvertible {
-  /// The line for a POSIX shell, with the ``AdvisedOptions/current`` options.
+  /// The command as a line for a POSIX shell, with the options that select the current cluster.
   package var description: String {
     let options = AdvisedOptions.current
     switch runner {

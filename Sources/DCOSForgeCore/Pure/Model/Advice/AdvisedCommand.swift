@@ -11,7 +11,7 @@ package struct AdvisedCommand: Hashable, Sendable, Codable {
     case libvirt
     /// A shell on the host of the libvirt URI in `host`.
     case hypervisor
-    /// A whole line as the only argument, as the journals of 0.4.0 and earlier hold it.
+    /// A finished command line as the only argument, as dcosforge up to 0.4.0 wrote to its journal.
     case recorded
   }
 

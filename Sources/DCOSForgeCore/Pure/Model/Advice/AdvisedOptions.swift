@@ -2,7 +2,7 @@
 package struct AdvisedOptions: Sendable {
   @TaskLocal package static var current = AdvisedOptions()
 
-  /// The options to add, such as `[["-c", "lab.yaml"]]`, by the words of each command's name.
+  /// The options to add to each subcommand, such as `["wipe"]: [["-c", "lab.yaml"]]`.
   private let commands: [[String]: [[String]]]
   /// The cluster, once its file has been read. Without it, no command for a node gets `sudo`.
   package let cluster: (@Sendable () -> ClusterSpec?)?
@@ -16,7 +16,7 @@ package struct AdvisedOptions: Sendable {
     self.cluster = cluster
   }
 
-  /// Returns the whole command, with the options after its name, unless it has them already.
+  /// Returns `dcosforge` and the arguments, with any missing options added after the subcommand.
   func dcosforge(_ arguments: [String]) -> [String] {
     for length in [2, 1] where arguments.count >= length {
       let name = Array(arguments.prefix(length))

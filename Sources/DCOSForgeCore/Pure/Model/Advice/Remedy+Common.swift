@@ -19,7 +19,7 @@ extension Remedy {
   package static let renameCluster = Remedy.edit(
     "for a cluster of your own, choose another name and subnet, as with init --name and --cidr")
 
-  /// The remedies for missing keys. None erases data, because the cluster may be someone else's.
+  /// The remedies for missing SSH keys. None erases data, as the cluster may be someone else's.
   package static let missingKeyRemedies: [Remedy] = [
     .external(.changeArguments, "run as the user who created the cluster"), selectStateDirectory,
     renameCluster,

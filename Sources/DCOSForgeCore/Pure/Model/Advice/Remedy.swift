@@ -23,7 +23,7 @@ package struct Remedy: Hashable, Sendable {
 
   package var command: AdvisedCommand?
 
-  /// Returns a remedy that runs dcosforge, without the options that select the cluster.
+  /// Returns a remedy that runs dcosforge. Options such as `-c` are added when it is printed.
   package static func run(_ arguments: ArgumentList, to purpose: String = "", erasing: String = "")
     -> Remedy
   {

@@ -3,7 +3,7 @@ package struct ClusterSpec: Hashable, Sendable {
   /// The name of the cluster, its libvirt objects and its state directory. It is a lowercase DNS
   /// label, except that it may contain underscores.
   package var name: String
-  /// The ID that tells clusters of the same name apart. Files from before 0.4.0 have none.
+  /// The ID that tells clusters of the same name apart. dcosforge before 0.4.0 wrote none.
   package var id: String?
   /// The hypervisors, in file order. Only an imported cluster has none.
   package var hypervisors: [HypervisorSpec]
@@ -64,13 +64,13 @@ package struct ClusterSpec: Hashable, Sendable {
     return id.map { "\(name) \(node) \($0)" } ?? claimByMasters(of: node)
   }
 
-  /// Returns the claim in the form `CLUSTER NODE MASTER_IP,MASTER_IP,…`, which dcosforge up to
-  /// commit f3c29dd wrote on imported nodes too.
+  /// Returns the text `CLUSTER NODE MASTER_IP,MASTER_IP,…` that marks a machine as this cluster's
+  /// node. dcosforge up to commit f3c29dd wrote this form on imported nodes too.
   package func claimByMasters(of node: NodeName) -> String {
     "\(name) \(node) \(nodes(.master).map(\.address.description).joined(separator: ","))"
   }
 
-  /// Returns whether the claim on an existing machine identifies it as the given node.
+  /// Returns whether `claim`, the marker stored on an existing machine, identifies it as `node`.
   package func accepts(claim: String, of node: NodeName) -> Bool {
     let prefix = "\(name) \(node) "
     guard claim != self.claim(of: node) else { return true }
@@ -92,7 +92,7 @@ package struct ClusterSpec: Hashable, Sendable {
       ?? ArtifactSource(imported?.bootstrapURL ?? "").place
   }
 
-  /// Returns the limits, with defaults from the CPUs of `hosts`, which is keyed by hypervisor name.
+  /// Returns the limits on parallel steps, with defaults from the CPUs of `hosts` (by hypervisor).
   package func parallel(on hosts: [String: HostFacts]) -> ParallelSpec {
     var parallel = parallel
     let emulates = hypervisors.contains { hypervisor in
@@ -179,7 +179,7 @@ package struct NetworkSpec: Hashable, Sendable {
   /// The nodes' DNS domain in lowercase, or nil for the cluster's default.
   package var domain: String?
 
-  /// The name servers that must respond. In bridge mode, the gateway may not be one.
+  /// The name servers that must respond. In bridge mode, the gateway is not assumed to serve DNS.
   package var nameServers: [IPv4Address] {
     resolvers.isEmpty && mode != .bridge ? [gateway] : resolvers
   }
@@ -287,7 +287,7 @@ package struct SSHSpec: Hashable, Sendable {
     return login
   }
 
-  /// Returns whether the user is known to be root, which is not so if ssh_config decides.
+  /// Returns whether SSH is known to log in to the node as root. It is false if ssh_config decides.
   package func isRoot(on node: NodeSpec) -> Bool {
     if let imported = node.existing?.login { return imported.user == "root" }
     return login(of: node).user == "root"
@@ -345,7 +345,7 @@ package struct LimitSpec: Hashable, Sendable {
   package var timeSync: Duration = .seconds(300)
   /// The time to install packages, Docker and settings on one node.
   package var prerequisites: Duration = .seconds(1200)
-  /// The time for the scripts of one phase on one node.
+  /// The time for the operator's scripts of one phase, such as `after_install`, on one node.
   package var scripts: Duration = .seconds(1200)
   /// The time to upload one artifact.
   package var transfer: Duration = .seconds(3600)

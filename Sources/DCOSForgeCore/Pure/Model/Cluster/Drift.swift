@@ -1,4 +1,3 @@
-/// A change that was made on nodes outside dcosforge.
 package struct Drift: Codable, Hashable, Sendable, CustomStringConvertible {
   package var nodes: [String]
   /// The recorded and the active values, such as `dns_search: a.de → b.de`.

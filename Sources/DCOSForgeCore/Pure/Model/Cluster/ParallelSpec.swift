@@ -10,8 +10,8 @@ package struct ParallelSpec: Hashable, Sendable {
   package var installs = 10 { didSet { explicit.installs = true } }
   /// The percentage of the agents in each batch of an upgrade. A batch has at least one.
   package var upgradePercent = 10
-  /// The limit on nodes that boot, install prerequisites or generate the installation files. If
-  /// nil, it is the number of the hypervisors' CPUs under emulation, and there is none otherwise.
+  /// The limit on nodes that boot, install prerequisites or generate the installation files. Nil
+  /// means no limit with KVM, and the number of the hypervisors' CPUs under emulation.
   package var preparations: Int?
   private var explicit = ExplicitLimits()
 

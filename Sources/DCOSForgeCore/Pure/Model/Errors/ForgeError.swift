@@ -19,7 +19,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     case interrupted
   }
 
-  /// The prospect of another attempt.
+  /// The condition under which another attempt may succeed, if there is one.
   package enum Disposition: String, Sendable {
     case retry
     /// A cluster that differs from what the plan assumed, so that a new plan may succeed.
@@ -44,7 +44,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   /// An explanation that follows the remedies.
   package var note: String
   package var hypervisorURI: String?
-  /// The code for program logic or the catalog of known faults, if either needs one.
+  /// The failure's stable ID, if the program reacts to this failure or it is a known fault.
   package var code: FaultCode?
   /// The individual failures, if a check found several. `observed` mentions them too.
   package var findings: [Finding] = []
@@ -110,11 +110,8 @@ package enum ExitStatus: Int32, Sendable, CaseIterable {
   case timeout = 7
   case refused = 8
   case locked = 9
-  /// A cluster that `status` found degraded.
   case degraded = 10
-  /// A cluster that `status` found down.
   case down = 11
-  /// A cluster whose health `status` could not determine.
   case unknown = 12
   case interrupted = 130
 }

@@ -7,7 +7,7 @@ package struct Firewall: Hashable, Sendable {
   /// A line of the listing, as lowercase words.
   private struct Rule: Hashable {
     var words: [Substring]
-    /// The path that the name of the rule's chain shows, such as `ufw-user-input`.
+    /// The traffic that the rule's chain filters, by its name: `input` for `ufw-user-input`.
     var path: Path?
     var isLibvirts: Bool
   }

@@ -25,8 +25,8 @@ package struct Lease: Hashable, Sendable {
   /// The UUID that the run generated, in lowercase with hyphens.
   package var uuid: String
   package var holder: LockHolder
-  /// The identity of the file lock that the holder took on its workstation. A run that holds the
-  /// same file lock knows that the holder is dead.
+  /// The identity of the file lock that the holder took on its workstation. If another run has
+  /// obtained that same file lock, the lease's holder must be dead.
   package var origin: String
   /// The number of renewals, whose change shows that the holder is alive.
   package var renewalCount: Int

@@ -29,7 +29,7 @@ package struct NetworkDefinition: Hashable, Sendable {
   package var gateway: IPv4Address
   package var domain: String
   /// Whether ``domain`` is the cluster's default, for which the DNS server forwards no queries.
-  /// Those for a site's own domain are forwarded, because it contains other names too.
+  /// Queries for a site's own domain are forwarded, because that domain has other hosts too.
   package var usesDefaultDomain = true
   package var hosts: [Host]
 

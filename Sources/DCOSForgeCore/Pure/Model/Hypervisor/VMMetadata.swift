@@ -8,7 +8,6 @@ package struct VMMetadata: Hashable, Sendable {
   package var role: NodeRole
   /// The address with which the VM was created.
   package var address: IPv4Address
-  /// The generation, which starts at 1.
   package var generation: Int
 
   package static let generations = 1...1_000_000_000
@@ -22,13 +21,13 @@ package struct VMMetadata: Hashable, Sendable {
   package var hasCompletedFirstBoot = false
   /// Whether the VM only builds the prepared layer. A run replaces it with the node's real VM.
   package var isLayerBuilder = false
-  /// Whether the VM is a master that no run has yet verified to be in a ZooKeeper quorum. Any other
-  /// master may be part of an ensemble, including one whose metadata predates the flag.
+  /// Whether the VM is a master that no run has yet verified to be in a ZooKeeper quorum. A master
+  /// without this flag may be in one, even if its VM was created before dcosforge had the flag.
   package var awaitsQuorumVerification = false
-  /// The snapshot that an unfinished restore still has to apply. Restoring it clears the name,
-  /// because the snapshot's own metadata replaces this.
+  /// The name of the snapshot that an unfinished restore still has to apply. The restore clears it,
+  /// because the metadata that was saved with the snapshot replaces the current metadata.
   package var pendingSnapshotRestore: String?
-  /// Whether a cluster file manages the VM, which the built-in default cluster must not touch.
+  /// Whether a cluster file manages the VM, so that a run without a cluster file must not touch it.
   package var isFromFile = false
   /// The `id` in the VM's cluster file, which dcosforge 0.3.0 and earlier did not record.
   package var clusterID: String?
@@ -45,9 +44,9 @@ package struct VMMetadata: Hashable, Sendable {
   /// The serial numbers of the existing data disks, which a run must neither create nor format when
   /// it finishes the ``pending`` work.
   package var keptSerials: [String] = []
-  /// The labels of the authorized SSH keys, which dcosforge 0.1.0 and earlier did not record.
+  /// The fingerprint and comment of each authorized SSH key. dcosforge up to 0.1.0 recorded none.
   package var keyLabels: [String] = []
-  /// The fingerprints of keys removed from `ssh.authorized_keys`, recorded only after 0.2.0.
+  /// The fingerprints of keys that left `ssh.authorized_keys`. dcosforge up to 0.2.0 recorded none.
   package var revokedKeys: Set<String> = []
 
   /// Copies from `former` the settings that only a step inside the node can change.
@@ -58,7 +57,7 @@ package struct VMMetadata: Hashable, Sendable {
     }
   }
 
-  /// Returns whether the text looks like an agent ID. No other text may enter metadata or URLs.
+  /// Returns whether the text looks like a Mesos agent ID, and is thus safe in metadata and URLs.
   package static func isAgentID(_ text: String) -> Bool {
     (1...128).contains(text.utf8.count)
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-.".contains($0)) }
@@ -80,7 +79,7 @@ package struct VMMetadata: Hashable, Sendable {
     /// address and keys are only assumed until the node responds.
     case verification
     /// Disks that a migration left on the old hypervisor, and that are outdated because the VM has
-    /// since run without them. It appears only in the copy of the metadata in a storage pool.
+    /// since run without them. Only the metadata's copy in a storage pool has this value.
     case superseded
     /// A replacement of the VM to which the operator has agreed. It takes effect once the node's
     /// generation has been incremented in the state directory. Only a `wipe` that names the node

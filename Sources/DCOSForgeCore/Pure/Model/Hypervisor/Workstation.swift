@@ -26,8 +26,8 @@ package struct Workstation: Hashable, Sendable {
     case noQEMUImg, noDnsmasq, noIptables, noNft, noTun, noVirtlogd
     /// Another program that listens on the DNS port over TCP on all IPv4 addresses.
     case dnsPortTaken
-    /// Another socket that is bound to the port on all addresses. Its options cannot be read, and
-    /// may still allow dnsmasq to bind.
+    /// Another socket that is bound to the DNS or DHCP port on all addresses. Its socket options
+    /// cannot be read, and may still allow dnsmasq to bind.
     case dnsPortBound, dhcpPortBound
     case ufwEnabled
     /// The firewall backend that libvirt's network.conf selects.

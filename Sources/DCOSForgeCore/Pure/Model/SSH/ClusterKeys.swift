@@ -2,7 +2,6 @@
 package struct ClusterKeys: Hashable, Sendable {
   package struct Host: Hashable, Sendable {
     package var key: HostKey
-    /// The generation, which starts at 1.
     package var generation: Int
 
     package init(key: HostKey, generation: Int) {

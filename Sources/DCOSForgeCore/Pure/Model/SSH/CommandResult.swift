@@ -1,6 +1,5 @@
 import ForgeSupport
 
-/// A command's exit status and output.
 package struct CommandResult: Hashable, Sendable {
   package enum Status: Hashable, Sendable {
     case exited(Int32)
@@ -21,7 +20,7 @@ package struct CommandResult: Hashable, Sendable {
   package var standardError: String
   /// The number of bytes of output that were discarded.
   package var omitted = 0
-  /// The time before the command started, which is zero unless the shell logged in to run it.
+  /// The wait before the command started, which is zero unless it needed a new SSH login.
   @Uncompared package var delay = Delay()
 
   package init(status: Status, standardOutput: String = "", standardError: String = "") {

@@ -152,7 +152,8 @@ package struct KeyEntryReview {
     }
   }
 
-  /// Rejects host names, which never match because the seed image sets `UseDNS no`.
+  /// Returns whether an item of `from="…"` is an address, a subnet or a wildcard for addresses.
+  /// Host names never match, because the nodes' sshd has `UseDNS no`.
   private static func isSource(_ item: Substring) -> Bool {
     let pattern = item.trimmingPrefix("!")
     if pattern.contains(":") { return pattern.allSatisfy { $0.isHexDigit || ":./*?".contains($0) } }

@@ -5,10 +5,10 @@
 /// every connection from the address until the penalties have expired. A dropped connection adds no
 /// penalty.
 package enum SSHPenalty {
-  /// The interval at which refused logins never accumulate a penalty.
+  /// A pause between logins that outlasts the penalty for a refused one, so that none adds up.
   package static let pause = Duration.seconds(6)
 
-  /// The text that replaces sshd's banner for a blocked address, and beyond `MaxStartups`.
+  /// The text that sshd sends in place of its banner to a blocked address, or past `MaxStartups`.
   package static let notice = "Not allowed at this time"
 
   package static let advice =

@@ -8,8 +8,8 @@
 #include <pthread.h>
 #include <time.h>
 
-// At exit, libcrypto would free what threads still use that close connections. This must be its
-// first call.
+// Disables libcrypto's cleanup at exit, which would free memory that is still in use by threads
+// that are closing connections. This must be the first call into libcrypto.
 __attribute__((constructor)) static void keep_until_the_end(void) {
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 }
@@ -88,7 +88,7 @@ static int certificate_kind(const uint8_t *bytes, long count, int64_t *expiry) {
   X509 *certificate = X509_new_ex(library, NULL);
   struct tm end;
   int kind = CCRYPTO_OTHER;
-  // When it fails, d2i frees the object and clears the pointer.
+  // If d2i_X509 fails, it frees the certificate and clears the pointer.
   if (certificate && d2i_X509(&certificate, &rest, count) && rest == bytes + count &&
       ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1) {
     *expiry = timegm(&end);
@@ -110,7 +110,7 @@ int ccrypto_der_kind(const uint8_t *bytes, size_t count, int64_t *expiry) {
     PKCS7_free(bundle);
     PKCS12_free(store);
   }
-  // libssh2 shares this thread's queue of errors.
+  // Clear the errors of failed parses, because libssh2 shares this thread's error queue.
   ERR_clear_error();
   return kind;
 }

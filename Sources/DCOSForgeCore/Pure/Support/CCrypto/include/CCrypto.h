@@ -1,5 +1,5 @@
 // SHA-256, Ed25519 and X.509 of OpenSSL's libcrypto (3.0 or later), whatever openssl.cnf says.
-// NULL and false mean: no memory.
+// A function returns NULL or false if it runs out of memory.
 #pragma once
 
 #include <stdbool.h>
@@ -10,7 +10,7 @@
 
 enum { CCRYPTO_DIGEST = 32, CCRYPTO_SEED = 32, CCRYPTO_PUBLIC = 32, CCRYPTO_SIGNATURE = 64 };
 
-// The number of the libcrypto that is loaded.
+// Returns the version of the libcrypto that is loaded.
 const char *_Nonnull ccrypto_version(void);
 
 // SHA-256 of bytes that come in pieces.
@@ -29,7 +29,7 @@ CCRYPTO_MUST_USE bool ccrypto_digest(const uint8_t *_Nullable bytes, size_t coun
 
 // An Ed25519 private key, cleared when it is freed. Several threads may use it at once.
 typedef struct evp_pkey_st ccrypto_key;
-// The key of a seed (RFC 8032: the private key), which is copied.
+// Creates a key from a copy of the 32-byte seed, which RFC 8032 calls the private key.
 CCRYPTO_MUST_USE ccrypto_key *_Nullable ccrypto_key_of_seed(const uint8_t *_Nonnull seed);
 CCRYPTO_MUST_USE bool ccrypto_key_seed(const ccrypto_key *_Nonnull key, uint8_t *_Nonnull seed);
 CCRYPTO_MUST_USE bool ccrypto_key_public(const ccrypto_key *_Nonnull key,
@@ -38,7 +38,7 @@ CCRYPTO_MUST_USE bool ccrypto_key_sign(ccrypto_key *_Nonnull key, const uint8_t 
                                        size_t count, uint8_t *_Nonnull signature);
 void ccrypto_key_free(ccrypto_key *_Nonnull key);
 
-// What DER bytes are. A self-signed certificate is altered if its own key rejects its signature.
+// The kinds of DER data. ALTERED is a self-signed certificate whose own key rejects its signature.
 enum { CCRYPTO_OTHER, CCRYPTO_CERTIFICATE, CCRYPTO_ALTERED, CCRYPTO_PKCS7, CCRYPTO_PKCS12 };
 // For a certificate, `expiry` gets its notAfter in seconds since 1970.
 CCRYPTO_MUST_USE int ccrypto_der_kind(const uint8_t *_Nullable bytes, size_t count,
