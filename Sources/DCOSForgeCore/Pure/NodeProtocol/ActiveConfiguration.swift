@@ -11,7 +11,7 @@ package struct ActiveConfiguration: Hashable, Sendable {
     package var id = ""
     /// The values from which the configuration was generated, if dcosforge recorded any.
     package var inputs = ""
-    /// The ID that was active when ``inputs`` was recorded. Commit f3c29dd and earlier omit it.
+    /// The ID that was active when ``inputs`` was recorded. dcosforge before 0.1.0 may omit it.
     package var recordedID = ""
 
     package init() {}

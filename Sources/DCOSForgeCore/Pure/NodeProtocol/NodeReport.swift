@@ -7,7 +7,7 @@ import FoundationEssentials
 /// print records through `lib/prelude.sh`, and the simulation through ``line(_:_:)``.
 package struct NodeReport: Sendable {
   private struct Header: Decodable {
-    /// The kind, which is optional because throwing is slower than the decoding itself.
+    /// The record's kind. It is optional because a thrown decoding error is slower than decoding.
     var record: String?
   }
 

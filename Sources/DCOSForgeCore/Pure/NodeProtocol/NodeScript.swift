@@ -1,6 +1,7 @@
 import ForgeModel
 
-/// A script for a node: variable assignments, the shared prelude, and the task's own files.
+/// A script for a node: variable assignments, the prelude (the shell functions that all scripts
+/// share, in `lib/prelude.sh`), and the task's own files.
 package struct NodeScript {
   enum Value {
     case text(String)

@@ -56,17 +56,17 @@ package enum NodeTask: Hashable, Sendable {
   case describe
   /// A listing or archive of DC/OS's packages, which does not change the node.
   case readPackages(PackageRequest)
-  /// A claim on an imported node, which also records the inputs of its DC/OS configuration.
+  /// The marking of an imported node as managed, which records what DC/OS was installed from.
   case claim(Adoption)
   /// A query or change of the lease that a master of an imported cluster stores.
   case lease(LeaseRequest)
   /// A comparison of the master's configuration with that on an unmanaged bootstrap node.
   case inspectServed(url: String)
   case readQuorum(masters: [IPv4Address])
-  /// A query of the Mesos leader's agents through the master at `at`. `only` is an agent ID.
+  /// A query of the Mesos leader's agents through the master at `at`, or `only` of this agent ID.
   case listAgents(at: IPv4Address, only: String? = nil)
   case readHealth(HealthRequest)
-  /// A query of systemd journals, which may follow them and prints their own JSON objects.
+  /// A query of systemd journals, which prints `journalctl`'s JSON and can wait for new entries.
   case readLogs(LogRequest)
   case collectEvidence(EvidenceRequest)
   /// An operator API call to the Mesos leader, through the master at this address.

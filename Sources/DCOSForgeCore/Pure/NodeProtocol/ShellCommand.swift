@@ -17,7 +17,7 @@ package enum ShellCommand {
     return line.joined(separator: " ")
   }
 
-  /// Leaves a single argument unquoted, so that variables, pipes and globs work.
+  /// Quotes and joins the words. A single word stays unquoted, so that pipes, globs and `$X` work.
   package static func commandLine(_ words: [String]) throws(ForgeError) -> String {
     if let only = words.first, words.count == 1 { return only }
     return try line(words)

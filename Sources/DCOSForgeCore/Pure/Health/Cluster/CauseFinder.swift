@@ -8,7 +8,7 @@ struct CauseFinder {
   private let masters: [NodeHealth]
   private let byName: [NodeName: NodeHealth]
   private let version: DCOSVersion
-  /// The cause of each service that no master provides.
+  /// The failure behind each service that no master provides.
   private var outages: [HealthComponent: HealthCause] = [:]
 
   private struct Suspect: Equatable {
@@ -137,7 +137,7 @@ struct CauseFinder {
       .first { $0.cause == cause }?.unit
   }
 
-  /// Returns the failure with the first of its units that nothing blocks, or else its first unit.
+  /// Pairs a failure with the unit to blame: the first that no other failure blocks, if any.
   private func suspect(_ cause: HealthCause) -> Suspect {
     let all = (byName[cause.node]?.suspects(in: cause.component) ?? []).map {
       Suspect(cause: cause, unit: $0)
@@ -226,7 +226,7 @@ struct CauseFinder {
     }
   }
 
-  /// Returns the failure of a component that has one unit at most.
+  /// Pairs a failure with its unit, for a component that has one unit at most.
   private func place(_ cause: HealthCause) -> Suspect {
     Suspect(cause: cause, unit: byName[cause.node]?.suspects(in: cause.component).first)
   }

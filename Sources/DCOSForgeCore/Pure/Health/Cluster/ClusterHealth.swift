@@ -3,7 +3,6 @@ package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The health of the whole cluster.
 package struct ClusterHealth: Hashable, Sendable {
   package enum Verdict: String, Sendable {
     /// A cluster in which every check has passed or is ignored.
@@ -32,7 +31,7 @@ package struct ClusterHealth: Hashable, Sendable {
   package var firstCause: HealthCause?
   /// The effect of losing one hypervisor, or nil unless there are several and all responded.
   package var survival: String?
-  /// A description of the sample of connections that was probed, or nil if all were.
+  /// A note on which connections between nodes were probed, or nil if all were.
   package var sampling: String?
   /// The outside changes that the configuration files do not reflect. Only `status` sets them.
   package var drift: [Drift] = []
@@ -143,8 +142,8 @@ extension ClusterHealth {
 
   package var isHealthy: Bool { verdict == .healthy }
 
-  /// The first failed check of each node that nothing on that node blocks, unless that check is
-  /// only waiting for a quorum.
+  /// Each node's first failed check that no other failure on that node causes. A node is left out
+  /// if that check is only waiting for a quorum.
   package var causes: [HealthCause] {
     nodes.compactMap { node in
       node.components.first { $0.state == .fail && $0.waitsOn?.node != node.node }.flatMap {

@@ -15,10 +15,11 @@ struct ControlPlane {
   private var mesosReporters: Set<NodeName> = []
   private var serving: Set<NodeName> = []
   private var zooKeeperLeaders: Set<NodeName> = []
-  /// The masters whose replica of the Mesos log is voting. A replica in doubt is in neither set.
+  /// The masters whose replica of the Mesos log is voting. A replica whose state is unknown is
+  /// neither here nor in `nonVotingReplicas`.
   private var votingReplicas: Set<NodeName> = []
   private var nonVotingReplicas: Set<NodeName> = []
-  /// The Mesos masters that report being elected. A leader has also recovered its registry.
+  /// The Mesos masters that report being elected. `mesosLeaders` have also recovered the registry.
   private var elected: Set<NodeName> = []
   private var mesosLeaders: Set<NodeName> = []
 

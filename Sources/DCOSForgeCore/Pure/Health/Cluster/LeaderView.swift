@@ -147,7 +147,7 @@ struct LeaderView {
       })
   }
 
-  /// Returns the recent tasks that failed to start since an agent last started one, by its address.
+  /// Returns, by agent address, the recent tasks that failed to start after its last task started.
   private func launchFailures(now: Double) -> [String: [Task]] {
     guard !tasks.isEmpty else { return [:] }
     let byAgent = Dictionary(grouping: tasks, by: \.agent)

@@ -65,8 +65,8 @@ package struct KnownFault: Sendable {
   package let code: FaultCode?
   package var signs: [Sign]
   package var cause: String
-  /// The fix in words, or an empty string if `remedies` say it. It is evaluated late, because a
-  /// command that it mentions gets the options of the running command.
+  /// The fix in words, or an empty string if `remedies` say it. It is a closure, because a command
+  /// that the text suggests must repeat the options with which dcosforge is running.
   private var explanation: @Sendable () -> String
   /// A command that tells more, or fixes the fault. Here and in the remedies, NODE, ADDRESS and
   /// DOMAIN stand for the node and its VM.
@@ -222,7 +222,7 @@ package enum KnownFaults {
   }
 }
 
-/// The placeholders in the commands of the catalog.
+/// The placeholders, such as NODE, in the commands that known faults suggest.
 extension AdvisedCommand {
   /// Returns a command for the node that has the fault.
   package static func onNode(_ arguments: ArgumentList) -> AdvisedCommand {

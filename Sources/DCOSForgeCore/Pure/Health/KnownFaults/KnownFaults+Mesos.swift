@@ -1,7 +1,6 @@
 import ForgeDCOS
 import ForgeModel
 
-/// The known faults of Mesos masters and agents.
 extension KnownFaults {
   private static let changedAgent: [Remedy] = [
     .fix(

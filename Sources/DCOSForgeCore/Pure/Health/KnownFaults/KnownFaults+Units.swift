@@ -1,7 +1,7 @@
 import ForgeDCOS
 import ForgeModel
 
-/// The faults of a unit that is down, and the one rule that advises on them.
+/// The known faults of a systemd unit that is down.
 extension KnownFaults {
   static let units: [KnownFault] = [
     down(

@@ -1,6 +1,5 @@
 import ForgeModel
 
-/// The known faults of the workstation.
 extension KnownFaults {
   static let workstation: [KnownFault] = [
     KnownFault(

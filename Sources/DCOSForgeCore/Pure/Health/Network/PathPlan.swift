@@ -6,15 +6,16 @@ package import ForgeNodeProtocol
 package struct PathPlan: Sendable {
   /// The maximum number of agents that probe the masters and are probed by them.
   static let agentLimit = 32
-  /// The maximum number of other agents that an agent probes. They have its own role, because
-  /// public agents may be in a DMZ.
+  /// The maximum number of other agents that an agent probes. Private and public agents probe only
+  /// their own kind, because public agents may be in a DMZ.
   static let peerLimit = 3
 
   package private(set) var targets: [NodeName: [HealthRequest.Target]] = [:]
-  /// A description of the sample, or nil if every path is probed.
+  /// A note on which connections are probed, or nil if all are.
   package private(set) var sampling: String?
 
-  /// Plans the probes. The sample changes hourly, which leaves a monitoring alert time to fire.
+  /// Plans the probes. A large cluster's sample of agents changes only with `hour`, so that a
+  /// failure is reported for long enough to fire a monitoring alert.
   package init(_ spec: ClusterSpec, hour: Int) {
     let masters = spec.nodes(.master)
     let agents = spec.nodes.filter(\.role.isAgent)

@@ -81,7 +81,6 @@ package struct HealthCause: Hashable, Sendable, CustomStringConvertible {
   package var description: String { "\(component.rawValue) on \(node)" }
 }
 
-/// The health of one node and its components.
 package struct NodeHealth: Hashable, Sendable {
   package var node: NodeName
   package var role: NodeRole
@@ -113,7 +112,7 @@ package struct NodeHealth: Hashable, Sendable {
   /// DC/OS is not installed or the node did not respond.
   package var release: String?
 
-  /// The active DC/OS configuration, or nil unless it may differ from the recorded one.
+  /// The active DC/OS configuration, set only if it may differ from what dcosforge installed.
   package var active: ActiveConfiguration?
   /// The number of agents that Mesos lists, if this node is the leader and reported it.
   package var listedAgents: Int?

@@ -54,7 +54,7 @@ package struct NodeObservation: Sendable {
   /// The addresses that the other nodes and the hypervisor associate with this machine. The
   /// hypervisor is queried only if SSH cannot reach the node.
   package var knownAddresses: [IPv4Address]
-  /// A description of a conflict over this node's address, or over another's that it uses.
+  /// A note that another machine uses this node's address, or that this node uses another's.
   var addressConflict: String?
   /// The addresses of all nodes that are checked together with this one, in ascending order.
   var clusterAddresses: [IPv4Address] = []

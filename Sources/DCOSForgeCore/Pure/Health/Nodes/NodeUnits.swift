@@ -54,8 +54,8 @@ package struct NodeUnits: Hashable, Sendable {
     }
   }
 
-  /// The unit of this name. A unit that the table lacks, such as one of DC/OS Enterprise, is judged
-  /// by what the node reports about it.
+  /// The unit of this name. A unit that dcosforge does not know, such as one of DC/OS Enterprise,
+  /// is judged by what the node reports about it.
   package subscript(name: String) -> DCOSUnit {
     if let known = table[name] { return known }
     guard name.hasSuffix(".service"), name != Self.docker else { return DCOSUnit(name) }

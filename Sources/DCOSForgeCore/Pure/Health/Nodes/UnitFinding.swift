@@ -8,9 +8,9 @@ package struct UnitFinding: Sendable {
   private let node: NodeHealth
   private let journal: UnitJournal?
   private let condition: UnitCondition?
-  /// The current lines that show a known fault.
+  /// The lines of the unit's journal that show a known fault.
   private var signs: [LogEntry] = []
-  /// Whether the unit fails although what it needs is there.
+  /// Whether the unit fails by itself, and not because a service that it needs is missing.
   package private(set) var hasOwnError = false
   /// Whether the unit has ended once after a long run, and systemd is about to start it again.
   private var isReturning = false

@@ -67,7 +67,7 @@ package struct UnitJournal: Sendable {
   /// Whether the unit ran for longer than one in a crash loop does before it failed.
   package let hasRunLong: Bool
 
-  /// Selects the current lines. `now` is the node's clock, in seconds since 1970.
+  /// Keeps the lines of that one start. `now` is the node's clock, in seconds since 1970.
   package init(_ all: [LogEntry], now: Int64) {
     var previous = Start()
     var latest = Start()
@@ -108,6 +108,7 @@ package struct UnitJournal: Sendable {
   }
 
   /// Returns whether the start failed while it waited for another unit, and not by its own error.
+  /// `silently` means that the unit waits with a command that fails without a message.
   package func wasWaiting(silently: Bool) -> Bool {
     let exit = entries.first { $0.isFromSystemd && $0.message.contains("process exited") }
     guard exit?.message.contains("ain process") != true else { return false }

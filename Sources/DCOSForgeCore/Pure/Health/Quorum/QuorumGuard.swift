@@ -63,10 +63,10 @@ package struct QuorumGuard: Sendable {
     }
   }
 
-  /// Determines each master's standing from one round. A master is serving if every reporting
-  /// master sees it serve, and they all see a single leader. Unless all masters are to be wiped,
-  /// the reports of those that are do not count, so that a broken master cannot block its own
-  /// replacement.
+  /// Determines each master's standing from one polling round. A master is serving if every
+  /// reporting master sees it serve, and they all see a single leader. The reports of masters that
+  /// are to be wiped do not count, unless that is all of them, so that a broken master cannot block
+  /// its own replacement.
   package static func standings(
     _ masters: [NodeSpec], wiping going: [NodeName], _ round: QuorumRound
   ) -> [NodeName: Standing] {

@@ -10,7 +10,6 @@ extension NodeScript {
   }
 }
 
-/// The result of authorizing an SSH key for an account on a node.
 package struct AuthorizeReport: Hashable, Sendable {
   /// The node's result, whose state is `added`, `present` or `claimed`.
   private struct Record: Codable, Hashable {

@@ -1,6 +1,5 @@
 package import ForgeModel
 
-/// The checksum of a file on a node, as ``NodeTask/checksum(path:)`` reports it.
 package struct ChecksumReport: Hashable, Sendable {
   /// The SHA-256 as 64 digits, or nil if the file does not exist.
   package var sum: String?
@@ -9,7 +8,7 @@ package struct ChecksumReport: Hashable, Sendable {
     sum = result.standardOutput.split(whereSeparator: \.isWhitespace).first.map(String.init)
   }
 
-  /// Returns a command that prints a file's SHA-256, and needs neither root nor the prelude.
+  /// Returns a command that prints a file's SHA-256, and needs neither root nor `lib/prelude.sh`.
   static func command(for path: String) -> String {
     "sha256sum < \(path.shellQuoted) 2>/dev/null | cut -d' ' -f1"
   }

@@ -2,7 +2,7 @@ import ForgeDCOS
 package import ForgeModel
 
 extension NodeScript {
-  /// Runs ip-detect up to three times, for at most 10 s each, until a run meets DC/OS's timeout.
+  /// Runs ip-detect up to three times, for at most 10 s each, until a run is fast enough for DC/OS.
   static func detectIP(_ script: String) -> NodeScript {
     NodeScript(
       [

@@ -8,8 +8,8 @@ package struct DiskSetup: Hashable, Sendable {
   package var role: NodeRole
   /// The serial numbers of kept disks, which may contain data and must not be formatted.
   package var kept: [String] = []
-  /// Whether to make an agent offer the disks to Mesos. It is false before DC/OS is installed, when
-  /// the agent may already have its resources file.
+  /// Whether to add the disks to the resources that an agent offers to Mesos. It is false before
+  /// DC/OS is installed, even though the agent's `mesos-resources` file may already exist.
   package var updatesAgent = true
   /// Whether a blank disk that is not in ``kept`` may be formatted in place of a lost one.
   package var replacesLost = false
@@ -28,7 +28,7 @@ package enum ZooKeeperRepair: Hashable, Sendable {
   case repairEpochs
   /// A move of all ZooKeeper data out of the way, so that ZooKeeper starts without any.
   case reset
-  /// A read-only listing of those volumes that ZooKeeper's data does not mention.
+  /// A read-only listing of those persistent volumes whose IDs ZooKeeper's data does not mention.
   case listUnknown(volumes: [String])
 }
 

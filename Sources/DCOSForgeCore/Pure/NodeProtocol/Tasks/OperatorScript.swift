@@ -4,7 +4,7 @@ package import ForgeModel
 package struct OperatorScript: Hashable, Sendable {
   package let name: String
   package let content: String
-  /// A digest of the phase and content. A node records it so as to run them only once.
+  /// A digest of the script's phase and content, which a node records so as to run it only once.
   package let digest: String
   let environment: [String]
   /// The proxy, certificates and repositories to configure before the script runs.

@@ -17,7 +17,8 @@ print_file() {
     json file name "$1" base64: "\"$(base64 -w 0 -- "$2")\""
 }
 
-# print_active: fails if a file is larger than 512 KiB.
+# print_active: prints the active configuration's ID, files and check programs. Fails if a file is
+# larger than 512 KiB.
 print_active() {
   local name sum generated
   json active release "$release" id "$configuration" inputs "$installed" recordedID "$recorded_id"
@@ -35,7 +36,8 @@ print_active() {
   [[ -z $generated ]] || json file name generated base64: "\"$generated\""
 }
 
-# has_newer_script: whether a detect script may have been edited. The generator writes them first.
+# has_newer_script: whether an ip-detect script may have been edited. DC/OS's generator writes those
+# scripts before expanded.config.json, so a newer one was changed later.
 has_newer_script() {
   local file
   for file in /opt/mesosphere/bin/detect_ip{,_public,6}; do
@@ -43,7 +45,8 @@ has_newer_script() {
   done
 }
 
-# print_drift: runs print_active, unless the record is known to be current (then starts no process).
+# print_drift: runs print_active, unless the configuration that dcosforge recorded is known to be
+# the active one. In that case it starts no process.
 print_drift() {
   [[ $dcos_state == installed && -n $installed && $installed != *$'\n'unfinished\ * ]] || return 0
   [[ $recorded_id == "$configuration" && $installed == "version $release"$'\n'* &&

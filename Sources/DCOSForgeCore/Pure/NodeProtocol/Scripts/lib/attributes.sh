@@ -16,7 +16,7 @@ find_attributes() {
     while IFS=$' \t\r' read -r line || [[ -n $line ]]; do
       [[ $line =~ $pattern ]] || continue
       configured=${BASH_REMATCH[1]}
-      # An upgrade replaces /opt/mesosphere.
+      # Never choose a file in /opt/mesosphere for editing, because an upgrade replaces that.
       [[ $file == /opt/* ]] || attributes_file=$file
     done <"$file"
   done
@@ -26,7 +26,8 @@ find_attributes() {
   [[ ! $line =~ $pattern ]] || configured_zone=${BASH_REMATCH[1]}
 }
 
-# print_attributes UNIT: starts no process.
+# print_attributes UNIT: prints the agent's configured, applied and pending attributes, and its
+# zone. Starts no process.
 print_attributes() {
   local name line records=()
   find_attributes "$1"

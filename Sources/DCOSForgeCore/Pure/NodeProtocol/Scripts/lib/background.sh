@@ -3,7 +3,7 @@
 # mount or daemon must not block the other results. Parameters: work (a directory) and limit (the
 # deadline for commands started from then on, in seconds since the script began).
 
-# Never has data, so reading it with a timeout sleeps without starting a process.
+# A descriptor that never has data, so reading it with a timeout sleeps without starting a process.
 exec {never}<> <(:)
 declare -A process=() outcome=() deadline=()
 # The polling interval, in hundredths of a second.
@@ -11,15 +11,16 @@ pause=0
 
 bash_release=$((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1]))
 
-# read_within SECONDS ARGUMENT...: `read` with a timeout. Before 4.4, bash removes its handler
-# before it stops the timer, which can kill it (builtins/read.def). A subshell does not inherit the
-# trap.
+# read_within SECONDS ARGUMENT...: `read` with a timeout. Before 4.4, bash removes its SIGALRM
+# handler before it stops the timer, so the signal can kill the shell unless it is trapped
+# (builtins/read.def). The trap is set at each call, because a subshell does not inherit it.
 read_within() {
   ((bash_release >= 404)) || trap : ALRM
   read -r -t "$@"
 }
 
-# pause_for SECONDS: before bash 4.3, a `read` that times out can lose the status of a child.
+# pause_for SECONDS: sleeps, with `read` to save a process. Before bash 4.3 it runs `sleep`, because
+# a `read` that times out can lose the status of a child.
 pause_for() {
   if ((bash_release < 403)); then sleep "$1"; else read_within "$1" -u "$never"; fi
 }

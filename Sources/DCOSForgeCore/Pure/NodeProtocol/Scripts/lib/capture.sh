@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Captures command output and HTTP responses, and prints them as JSON.
 
-# read_small FILE: sets `text`; fails beyond 8 KiB or at a NUL. In bash 4.2, -N would stop at 0xFF.
+# read_small FILE: sets `text` to the file's content; fails beyond 8 KiB or at a NUL. It uses `read
+# -n`, because in bash 4.2 `read -N` would stop at the byte 0xFF.
 read_small() { ! { IFS= read -r -d '' -n 8193 text <"$1"; } 2>/dev/null; }
 
 # json_file FILE [BYTES]: sets REPLY to the end of a file as a JSON string with its quotes. A control
@@ -21,7 +22,8 @@ json_file() {
   REPLY=\"$text\"
 }
 
-# For large files, bash's own substitution would take quadratic time.
+# json_large_file FILE BYTES: json_file with external programs, because bash's own substitution
+# would take quadratic time on a large file.
 json_large_file() {
   REPLY=$(
     tail -c "$2" -- "$1" |
@@ -104,7 +106,7 @@ fetch_each() {
   done
 }
 
-# keep_next: saves the result of fetch_each's current URL, if its -w line has arrived.
+# keep_next: saves the result of fetch_each's current URL, if curl has printed its --write-out line.
 keep_next() {
   [[ -n $meta ]] || return 0
   keep "${names[next++]}" "$status" "$error" "$meta"
@@ -118,8 +120,8 @@ keep() {
   printf '%s\n' "$2" >"$work/$1.status"
 }
 
-# json_fetched RECORD NAME BYTES [KEY VALUE]...: prints a `fetch` result as an HTTPReading record,
-# without the body if BYTES is 0. A larger body yields status 63, as in curl.
+# json_fetched RECORD NAME BYTES [KEY VALUE]...: prints a `fetch` result as a record for Swift's
+# HTTPResult, without the body if BYTES is 0. A larger body yields status 63, as in curl.
 json_fetched() {
   local record=$1 name=$2 limit=$3 code=0 seconds=0 url='' status='' text='""' REPLY
   shift 3

@@ -1,12 +1,13 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# The parts of repair-mesos.sh that carry an agent's ID and reservations to a new system disk.
-# Parameters: checkpoint (the archive), mounts (of the data disks), unit.
+# The parts of repair-mesos.sh that carry an agent's checkpoint (its ID and reservations) to a new
+# system disk. Parameters: checkpoint (the archive), mounts (of the data disks), unit (the agent's).
 
-# Any of these may set the work directory or resources. A new system disk has no role yet.
+# The files that may set the agent's work directory or resources. Those of both private and public
+# agents are listed, because a new system disk has no role yet.
 agent_settings=(/var/lib/dcos/mesos-{resources,slave-common}
   /etc/mesosphere/mesos/agent{,-public}.env)
 
-# Sets work_dir.
+# find_checkpoint: sets work_dir to the agent's work directory; exits if that has no checkpoint.
 find_checkpoint() {
   find_agent_work_dir
   [[ -d $REPLY/meta ]] || die "the Mesos agent has no checkpoint in $REPLY"
@@ -22,7 +23,9 @@ is_on_data_disk() {
   return 1
 }
 
-# The new system disk would lack the link, so the agent would start without its reservations.
+# refuse_linked_work_dir PATH: exits if the work directory is on a data disk only through a link or
+# bind mount. The new system disk would lack that, so the agent would start without its
+# reservations.
 refuse_linked_work_dir() {
   local mount
   is_on_data_disk "$work_dir" || return 0
@@ -77,8 +80,9 @@ part_resume_agent() {
   done
 }
 
-# On a master: zkServer.sh does not start if any process has the old PID, and ZooKeeper 3.4 would
-# load logs without snapshots as if they were the whole tree.
+# tidy_zookeeper: on a master, removes the old PID file, because zkServer.sh does not start if any
+# process has that PID. If only the logs or only the snapshots are left, moves them aside: ZooKeeper
+# 3.4 would load logs without snapshots as if they were the whole tree.
 tidy_zookeeper() {
   local data both=(/var/lib/dcos/exhibitor/zookeeper/{transactions,snapshot}/version-2)
   rm -f /var/lib/dcos/exhibitor/zk.pid

@@ -11,7 +11,8 @@ surveyed_units=(docker.service firewalld.service iptables.service ip6tables.serv
 daemon_file=/etc/docker/daemon.json
 wanted_modules=(ip_vs_wlc dummy xt_ipvs vxlan)
 
-# survey: gathers the facts for all checks. Queries rpm only where a command is no evidence.
+# survey: gathers the facts for all checks. Asks rpm only about Docker, and about packages whose
+# command is not in PATH.
 survey() {
   local each unknown=("${docker_packages[@]}" "${el8_docker_packages[@]}")
   for each in "${packages[@]}"; do

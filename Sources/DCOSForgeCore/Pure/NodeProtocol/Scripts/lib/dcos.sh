@@ -32,7 +32,7 @@ keep_file() {
 # The bootstrap archive holds active/ and the marker /opt/mesosphere/bootstrap, in any order. Setup
 # adds active/dcos-config and removes the marker last. An interrupted or failed installation can
 # resume once dcos-setup is enabled; before that, it can start over if no DC/OS files are on disk.
-# It can also resume once a stage has been renamed to /opt/mesosphere, manifest included.
+# It can also resume once the staged packages, with their manifest, are in /opt/mesosphere.
 look_at_dcos() {
   local file
   dcos_roles='' dcos_detail='' dcos_state=absent
@@ -81,7 +81,8 @@ has_network_manager() {
     ! grep -qsx 'ExecStartPre=' /etc/systemd/system/dcos-net.service.d/*.conf
 }
 
-# record_configuration: saves the ID of the configuration that the `installed` record describes.
+# record_configuration: saves the active configuration's ID. It belongs with the state directory's
+# file `installed`, which lists what DC/OS was installed from.
 record_configuration() {
   find_release
   keep_file configuration "$configuration"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC1091,SC2034,SC2154
-# Shared code for upgrading DC/OS in place. Parameters: url, inputs, and the parallel arrays
-# releases, paths and sums: for each installed release, its dcos_node_upgrade.sh (below url) and
-# SHA-256.
+# Shared code for upgrading DC/OS in place. Parameters: url (the bootstrap URL), inputs (the target
+# version, installer and configuration), and the parallel arrays releases, paths and sums: for each
+# installed release, its dcos_node_upgrade.sh (below url) and SHA-256.
 
 mesosphere=/opt/mesosphere
 upgrade_script=$state_folder/upgrade/dcos_node_upgrade.sh
@@ -11,9 +11,9 @@ exchanged=("$mesosphere"/{active,bin,etc,include,lib,environment,environment.exp
 # The task list saved on an agent, as JSON.
 noted='""'
 
-# fetch_upgrade: downloads the script for this node's release and sets `packages` to those it
-# activates. Without one for this release, sets `fits` to 0 and uses the first: all list the same
-# packages. On a SHA-256 mismatch, prints the download's result and fails.
+# fetch_upgrade: downloads the upgrade script for this node's release and sets `packages` to those
+# it activates. If no script is for this release, sets `fits` to 0 and reads the first script, as
+# all list the same packages. On a SHA-256 mismatch, prints the download's result and fails.
 fetch_upgrade() {
   local index place=0 sum='' word words folder=${upgrade_script%/*}
   find_release

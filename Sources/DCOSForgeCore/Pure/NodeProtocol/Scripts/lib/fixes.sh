@@ -32,8 +32,8 @@ replace_file() {
   return 1
 }
 
-# reload_docker: Docker reads CA certificates and proxy settings only at startup. Does nothing once
-# DC/OS is present, because a restart would kill its tasks.
+# reload_docker: restarts Docker, which reads CA certificates and proxy settings only at startup.
+# Does nothing once DC/OS is present, because a restart would kill its tasks.
 reload_docker() {
   if unit_runs docker.service && [[ $dcos_state == absent ]]; then
     run_docker restart

@@ -26,16 +26,17 @@ find_master_work_dir() {
   find_work_dir /var/lib/dcos/mesos/master /opt/mesosphere/etc/mesos-master{,-extras}
 }
 
-# DC/OS's overlay module has a replicated log of its own, which mesos_master_work_dir does not move
-# (gen/dcos-config.yaml). The registry's log comes last: it shows whether a repair is done.
+# find_replicated_logs: sets replicated_logs to a master's two logs. The first is that of DC/OS's
+# overlay network, which mesos_master_work_dir does not move (gen/dcos-config.yaml). That of Mesos's
+# registry comes last, because it shows whether a repair is done.
 find_replicated_logs() {
   find_master_work_dir
   # shellcheck disable=SC2034 # read by the task files
   replicated_logs=(/var/lib/dcos/mesos/master/overlay_replicated_log "$REPLY/replicated_log")
 }
 
-# is_empty_replica DIRECTORY: a replica in EMPTY status has written no record to its LevelDB
-# (src/log/replica.cpp). Starts no process.
+# is_empty_replica DIRECTORY: whether a replica of a Mesos log is in EMPTY status, in which it has
+# written no record to its LevelDB (src/log/replica.cpp). Starts no process.
 is_empty_replica() {
   local file
   for file in "$1"/*.{log,ldb,sst}; do [[ ! -s $file ]] || return 1; done

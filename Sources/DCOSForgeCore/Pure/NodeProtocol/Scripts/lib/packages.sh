@@ -10,7 +10,8 @@ repository_folder=/etc/yum.repos.d
 disabled_ending=.disabled-by-dcosforge replaced_mark=$repository_folder/dcosforge-replaced
 # CentOS switched these hosts off in July 2024.
 retired_mirror='(mirrorlist|baseurl)=https?://mirror(list)?\.centos\.org/'
-# CentOS 7's last release in the vault; the fourth group is the path below it.
+# A repository of CentOS 7's last release in the vault, CentOS's archive server. The pattern's
+# fourth group is the path below the release.
 vault_entry='baseurl=(https?://vault\.centos\.org/(centos/)?([$]releasever|7|7\.9\.2009)/([^ ,]*))'
 
 # choose_docker: on Enterprise Linux 8 and 9, selects the el8 Docker unless the default one is
@@ -36,8 +37,8 @@ needs_yum() {
   ! check_docker
 }
 
-# find_retired: sets `retired` to the repository files that would make yum fail, or leave it only
-# the vault.
+# find_retired: sets `retired` to the repository files that name CentOS's switched-off mirrors,
+# which makes yum fail, or that have vault.centos.org as their only source.
 find_retired() {
   local file
   retired=()
@@ -49,7 +50,8 @@ find_retired() {
   done
 }
 
-# depends_on_vault FILE: whether the vault is its only source. Ignores the operator's own files.
+# depends_on_vault FILE: whether vault.centos.org is the repository file's only source. Ignores the
+# operator's own files.
 depends_on_vault() {
   [[ $1 == */CentOS-Base.repo || -e $1.before-dcosforge ]] &&
     [[ $'\n'$(<"$1") =~ $'\n'$vault_entry && $(<"$1") != *mddownloadpolicy* ]]
@@ -81,7 +83,8 @@ gpgkey=https://download.docker.com/linux/centos/gpg(.module_hotfixes=1)?$'
   [[ -r $file && $(<"$file") =~ $pattern ]]
 }
 
-# lacks_docker_repository: one is added only if Docker is missing and no repository is configured.
+# lacks_docker_repository: whether to write Docker's repository file. A new one is added only if
+# Docker is missing and no repository is configured.
 lacks_docker_repository() {
   local file seen
   needs_yum && has_single_docker_source && return

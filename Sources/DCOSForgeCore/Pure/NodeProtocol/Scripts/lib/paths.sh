@@ -19,8 +19,9 @@ find_mtu() {
   printf -v padding "%0${mtu}d" 0
 }
 
-# Mesos repeats the parameter jsonp in its response, and does not log this request
-# (src/version/version.cpp). So a full-size packet has to pass in each direction.
+# The requests that test a path's MTU. Mesos repeats the parameter jsonp in its response, so the
+# large one makes a full-size packet pass in each direction. Mesos does not log them
+# (src/version/version.cpp).
 small_request=$'GET /version HTTP/1.0\r\n\r\n'
 large_request() { printf 'GET /version?jsonp=%s HTTP/1.0\r\n\r\n' "$padding"; }
 
@@ -64,8 +65,8 @@ exchange_large_by_python() {
 
 # knock TARGET: connects and closes.
 #
-# Port 3888 accepts one connection at a time and takes any bytes for a server ID, so only ports
-# with a known request get one, or are held open.
+# Only ports whose protocol is known are sent a request or held open, because ZooKeeper's election
+# port 3888 accepts one connection at a time and takes any bytes for a server ID.
 knock() {
   local request='' reply=''
   case $1 in
@@ -124,12 +125,12 @@ knock_all() {
   ((!bash_has_sockets)) || knock_in_turn "$@"
   read_knocks
   for target; do
-    # ZooKeeper and Mesos must also have answered.
+    # An open port is not enough for ZooKeeper and Mesos: they must also have answered.
     [[ $target != */2181 && $target != */505[01] && $knocks == *"/$target: open"* ]] && continue
     [[ $knocks != *"/$target is "* ]] || continue
     failed+=("$target")
     [[ $knocks != *"/$target: Connection refused"* ]] || continue
-    # Each Python takes about 10 MB.
+    # Run at most 32 Python probes at once, because each takes about 10 MB.
     ((bash_has_sockets || ${#pids[@]} < 32)) || wait "${pids[${#pids[@]} - 32]}"
     ((SECONDS < paths_limit)) || continue
     knock "$target" &>>"$work/knocks" &
@@ -148,7 +149,7 @@ knock_all() {
   done
 }
 
-# print_knock TARGET STATUS: its last result, or STATUS if it has none.
+# print_knock TARGET STATUS: prints the target's last failure, or STATUS if it has no result.
 print_knock() {
   local status=$2 error='' last=".*/$1: ([[:print:]]*)"
   if [[ $knocks == *"/$1 loses large packets"* && $knocks != *"/$1 is whole"* ]]; then
@@ -156,7 +157,7 @@ print_knock() {
   elif [[ $knocks == *"/$1: open"* ]]; then
     return 0
   elif [[ $knocks == *"/$1: Connection refused"* ]]; then
-    # Only leaders listen there.
+    # A refusal is normal here: only the leaders of ZooKeeper, Marathon and Metronome listen.
     [[ $1 != */2888 && $1 != */15[12]01 ]] || return 0
     status=1 error='Connection refused'
   elif [[ $knocks =~ $last ]]; then
@@ -167,9 +168,9 @@ print_knock() {
   json knock server "${1%/*}" port: "${1#*/}" status: "$status" error "$error"
 }
 
-# knock_quorum_ports ADDRESS...: ZooKeeper's leader logs an error for each connection to 2888, and a
-# serving follower proves that path anyway. So ask each server for its mode first. A server that is
-# slow to answer is probed.
+# knock_quorum_ports ADDRESS...: probes ZooKeeper's port 2888 where needed. The leader logs an error
+# for each connection to it, and a serving follower proves that path anyway. So ask each server for
+# its mode first. A server that is slow to answer is probed.
 knock_quorum_ports() {
   local peer ports=() client=/2181
   knock_all "$address$client" "${@/%/$client}"
@@ -181,7 +182,7 @@ knock_quorum_ports() {
   ((!${#ports[@]})) || knock_all "${ports[@]}"
 }
 
-# check_paths TARGET...
+# check_paths ADDRESS/PORT...: tries to connect to each, and prints those that fail.
 check_paths() {
   local target others=() servers=() bash_has_sockets=0 quorum='' knocks='' mtu padding
   # On a full file system, every probe would seem to time out.

@@ -14,7 +14,8 @@ send_requests() {
       posted+=($!)
     fi
   done
-  # POSTs go first: GET_MASTER proves the leader ready only for a list that is read afterward.
+  # POSTs go first: the Mesos call GET_MASTER shows that the leader is ready, which vouches only for
+  # lists that are fetched after it.
   ((!${#posted[@]})) || wait "${posted[@]}"
   ((!${#asked[@]})) || fetch_each 20 40 "${asked[@]}"
   for name in "${names[@]}"; do

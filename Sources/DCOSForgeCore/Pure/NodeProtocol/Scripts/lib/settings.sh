@@ -4,7 +4,7 @@
 
 key_record=$state_folder/authorized_keys
 resolver_record=$state_folder/resolvers
-# As cloud-init's renderers sysconfig, networkd, eni and network-manager write them.
+# The network configuration of cloud-init's renderers sysconfig, networkd, eni and network-manager.
 network_files=(/etc/sysconfig/network-scripts/ifcfg-eth0
   /etc/{systemd/network,network/interfaces.d,NetworkManager/system-connections}/*cloud-init*)
 resolver_line='^([[:space:]]*)(DNS[0-9]*=|dns=|dns-nameservers )(.*)'
@@ -35,7 +35,8 @@ json_lines() {
 
 print_keys() {
   local line seed='' inside='' file data=/var/lib/cloud/instance/user-data.txt REPLY
-  # The user data are JSON with one value a line. They also hold the private host key.
+  # cloud-init's user data are JSON with one value a line. Print only the authorized keys, because
+  # they also hold the private host key.
   if [[ -f $data ]]; then
     while read -r line; do
       if [[ -n $inside ]]; then
@@ -64,7 +65,7 @@ print_resolvers() {
   json resolvers text "${servers:0:1000}" isManaged: $managed
 }
 
-# sync_file PATH: coreutils before 8.24 can sync only all file systems.
+# sync_file PATH: flushes the file to disk or, with coreutils before 8.24, all file systems.
 sync_file() {
   sync -- "$1" 2>/dev/null || sync
 }
@@ -73,7 +74,7 @@ sync_file() {
 rewrite() {
   local file new
   mkdir -p -- "${1%/*}" && file=$(readlink -f -- "$1") || return
-  # Hidden, because network scripts would take it for another interface.
+  # The temporary file is hidden, or network scripts would take it for another interface.
   new=${file%/*}/.dcosforge-${file##*/}
   rm -f -- "$new"
   if [[ ! -e $file ]] || cp -a -- "$file" "$new"; then

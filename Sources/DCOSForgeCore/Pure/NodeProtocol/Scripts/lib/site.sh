@@ -11,7 +11,7 @@ if ! have $trust_update && have update-ca-certificates; then
   trust_update=update-ca-certificates
 fi
 proxy_text=''
-# In a unit file, % begins a specifier.
+# Double each % of the URL, because in a unit file it begins a specifier.
 [[ -z $proxy_url ]] || proxy_text="[Service]
 Environment=\"HTTP_PROXY=${proxy_url//%/%%}\" \"HTTPS_PROXY=${proxy_url//%/%%}\"
 Environment=\"NO_PROXY=$proxy_exceptions\""

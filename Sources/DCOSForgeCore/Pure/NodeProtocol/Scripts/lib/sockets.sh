@@ -1,7 +1,8 @@
 # shellcheck shell=bash
-# CoreOS and Flatcar build bash without sockets (coreos/bugs#599), and have only DC/OS's Python.
+# Network access through Python, for a bash without /dev/tcp and /dev/udp. CoreOS and Flatcar build
+# bash that way (coreos/bugs#599), and have only DC/OS's Python.
 
-# Sends nothing and starts no process.
+# bash_has_sockets: whether bash supports /dev/udp and /dev/tcp. Sends nothing, starts no process.
 bash_has_sockets() { { true <>/dev/udp/127.0.0.1/9; } 2>/dev/null; }
 
 # python_socket tcp|udp ADDRESS PORT SECONDS: sends standard input, if any, and prints the response.

@@ -19,12 +19,12 @@ discard_stage() {
   rm -f "$stage_manifest" && rm -rf --one-file-system "$stage_folder"
 }
 
-# download PATH...: takes extra options from `curl_options`. The URL may hold a password, so it
-# stays out of the arguments, which every user can read.
+# download PATH...: fetches paths below `url`, with extra options from `curl_options`. The URL may
+# hold a password, so it stays out of the arguments, which every user can read.
 download() {
   local path text='' base=${url//\\/\\\\}
   for path; do text+="url = \"${base//\"/\\\"}/$path\""$'\n'; done
-  # dcos-download gives up below 100 kB/s, which up to eight workers share here.
+  # Give up below 10 kB/s: dcos-download's limit is 100 kB/s, but here up to eight workers share it.
   # shellcheck disable=SC2086 # single words
   curl -q -fsS --noproxy '*' --connect-timeout 20 -Y 10000 -y 60 ${curl_options-} -K - <<<"$text"
 }
@@ -44,7 +44,7 @@ plan_stage() {
   local text id ids
   local archive='/bootstrap/([0-9a-f]{40})\.bootstrap\.tar\.xz'
   local list=$'setup-flags/cluster-package-list["\'<[:space:]]+([0-9a-f]{40})'
-  # A rename would replace the operator's mount point, link or permissions.
+  # Renaming the stage to /opt/mesosphere would replace the operator's mount, link or permissions.
   REPLY='/opt/mesosphere already exists'
   [[ ! -e /opt/mesosphere && ! -L /opt/mesosphere ]] || return
   REPLY='dcos_install.sh has an unknown format'
@@ -56,7 +56,7 @@ plan_stage() {
   read_ids "package_lists/${BASH_REMATCH[1]}.package_list.json" || return
   packages=() manifest=$bootstrap_id
   for id in "${ids[@]}"; do
-    # These hold the cluster's configuration and secrets.
+    # Do not stage the packages that hold the cluster's configuration and secrets.
     [[ $id != *--setup* && $id != custom-check-bins--* ]] || continue
     packages+=("$id") manifest+=$'\n'$id
   done

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Replaces the directory of a data store.
 
-# replace_store DIRECTORY NEW SUFFIX: may be repeated while NEW exists; sets REPLY to where the old
+# replace_store DIRECTORY NEW SUFFIX: puts the directory NEW in DIRECTORY's place, and keeps the old
+# files under a name with SUFFIX. May be repeated while NEW exists. Sets REPLY to where the old
 # files are kept, if there were any.
 replace_store() {
   REPLY=''

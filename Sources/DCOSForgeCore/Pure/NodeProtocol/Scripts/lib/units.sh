@@ -27,7 +27,8 @@ show_units() {
       printf 'Id=%s\nLoadState=loaded\nActiveState=active\n\n' "$unit"
     elif [[ ${listed[$unit]-} == queued ]]; then
       printf 'Id=%s\nLoadState=loaded\nActiveState=activating\nSubState=queued\n' "$unit"
-      # A timer queues its service too; after a bad run, that would be listed as failed.
+      # Report success: a timer queues its service too, and one whose last run failed would be
+      # listed as failed.
       printf 'ExecMainStatus=0\n\n'
     elif [[ ${listed[$unit]-} == 'loaded inactive dead' ]]; then
       # A timer's service is allowed to be inactive, so it needs no further queries.
@@ -43,7 +44,7 @@ show_units() {
       printf 'Id=%s\nLoadState=not-found\n\n' "$unit"
     fi
   done
-  # systemd 219 stops at the first unit that lacks one of the properties.
+  # Ask about services separately: systemd 219 stops at the first unit that lacks a property.
   ((!${#others[@]})) || { "${show[@]}" "${others[@]}" && echo; } || return
   ((!${#services[@]})) || "${show[@]}" -p ExecMainStatus -p Restart "${services[@]}"
 }

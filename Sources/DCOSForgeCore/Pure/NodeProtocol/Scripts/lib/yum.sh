@@ -67,7 +67,8 @@ fix_repositories() {
     replace_file "$repository_folder/docker-ce.repo" "$(docker_repository)"
 }
 
-# use_archives FILE: the options precede baseurl, whose value may continue on the next line.
+# use_archives FILE: points a repository file at CentOS's archive server, vault.centos.org. It puts
+# yum3_options before baseurl, whose value may continue on the next line.
 use_archives() {
   local options
   printf -v options '%s\\n' "${yum3_options[@]}"
@@ -138,7 +139,7 @@ run_yum() {
   if ((replaces_repositories)); then
     options+=('--disablerepo=*' '--enablerepo=dcosforge-*')
   fi
-  # The operator's own repositories may be in the vault too.
+  # Retry with XML metadata everywhere: the operator's repositories may be on vault.centos.org too.
   ((!is_retry || el_release > 7)) || options+=(--setopt=mddownloadpolicy=xml)
   printf '+ yum %s %s\n' "${options[*]}" "$*" >&2
   while :; do

@@ -9,7 +9,7 @@ package struct DeploymentsReport: Hashable, Sendable {
     var affectedPods: [String]?
   }
 
-  /// The apps and pods being deployed, and the ID of each deployment that names none.
+  /// The apps and pods being deployed. A deployment that affects neither is listed by its own ID.
   package var apps: [String]
 
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {

@@ -2,7 +2,7 @@
 package struct SavedState: Hashable, Sendable {
   /// The task IDs, or nil if the backup does not record them.
   package var tasks: Set<String>?
-  /// The volumes, or nil if the backup does not record them, as with commits 52b4c04 and f3c29dd.
+  /// The volumes, or nil if the backup does not record them, as some from before dcosforge 0.1.0.
   package var volumes: Set<PersistentVolume>?
 
   package var agentIDs: Set<String>

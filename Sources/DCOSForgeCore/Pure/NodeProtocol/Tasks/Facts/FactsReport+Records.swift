@@ -5,7 +5,8 @@ extension FactsReport {
     static let kind = "node"
 
     var hostname: String
-    /// The configuration inputs that DC/OS was installed from.
+    /// The version, installer and configuration that DC/OS was installed from, as `NAME VALUE`
+    /// lines.
     var installed: String
   }
 

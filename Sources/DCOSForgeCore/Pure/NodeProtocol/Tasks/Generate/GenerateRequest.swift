@@ -1,6 +1,5 @@
 package import ForgeModel
 
-/// A request to run `dcos_generate_config.sh`.
 package struct GenerateRequest: Hashable, Sendable {
   /// The directory on the bootstrap node that contains the installer and `genconf/`.
   package var directory: String

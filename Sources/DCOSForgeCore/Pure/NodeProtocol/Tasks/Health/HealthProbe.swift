@@ -71,7 +71,8 @@ package struct HealthProbe: Hashable, Sendable {
       self == .cosmos ? "application/vnd.dcos.capabilities+json;charset=utf-8;version=v1" : nil
     }
 
-    /// The parts of the response body that `read-health.sh` reports.
+    /// The parts of the response that `read-health.sh` reports: `all`, `none`, a pattern of field
+    /// names, or `leader` for all of a probe that only the Mesos leader makes.
     var fields: String {
       switch self {
       case .mesosMaster, .mesosAgent: MesosMetrics.pattern

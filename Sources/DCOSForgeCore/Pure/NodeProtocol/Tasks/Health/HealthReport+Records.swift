@@ -167,7 +167,7 @@ extension HealthReport {
     }
   }
 
-  /// Returns what the health script would print. Pass nil for `time` if `lines` contains it.
+  /// Returns what the health script would print: the records in `lines`, then `time`, if given.
   package static func text(_ lines: String, _ time: TimeRecord?) -> String {
     lines + (time?.line ?? "") + NodeReport.end
   }

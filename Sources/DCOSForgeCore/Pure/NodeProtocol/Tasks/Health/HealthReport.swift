@@ -52,8 +52,8 @@ package struct HealthReport: Hashable, Sendable {
   /// Whether the health script finished before the caller's timeout.
   package var isComplete = true
   package var installation: InstallationRecord
-  /// The active configuration, reported only if it may differ from the recorded one. The health
-  /// checks within a run's steps do not request it.
+  /// The active DC/OS configuration, reported only if it may differ from what dcosforge installed.
+  /// The health checks within a run's steps do not request it.
   package var active: ActiveConfiguration?
   package var time: TimeRecord?
   package var clock: ClockRecord?

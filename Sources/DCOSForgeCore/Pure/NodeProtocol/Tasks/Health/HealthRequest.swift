@@ -1,6 +1,5 @@
 package import ForgeModel
 
-/// The parameters of a health check of one node and its DC/OS components.
 package struct HealthRequest: Hashable, Sendable {
   package struct Target: Hashable, Sendable {
     package var address: IPv4Address

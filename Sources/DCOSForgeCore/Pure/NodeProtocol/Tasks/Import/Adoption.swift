@@ -1,4 +1,5 @@
-/// The claim and configuration that dcosforge stores on a node that it did not install.
+/// What dcosforge stores on a node that it did not install: the claim, which names the cluster and
+/// node that the machine belongs to, and the inputs of its DC/OS configuration.
 package struct Adoption: Hashable, Sendable {
   package var claim: String
   /// The configuration inputs that DC/OS was installed from, or empty to keep the stored ones.

@@ -24,7 +24,7 @@ package enum LeaseRequest: Hashable, Sendable {
 }
 
 extension Lease {
-  /// The line that a master stores. The origin comes last because it may contain spaces.
+  /// The lease as the line that a master stores. ``origin`` is last because it may contain spaces.
   package var line: String {
     let names = [holder.user, holder.host, holder.command].map { name in
       name.isEmpty ? "-" : String(name.prefix(64).map { $0.isWhitespace ? "_" : $0 })

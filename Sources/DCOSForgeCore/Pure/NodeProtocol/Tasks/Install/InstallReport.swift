@@ -1,6 +1,5 @@
 package import ForgeModel
 
-/// The result of installing DC/OS on a node.
 package struct InstallReport: Hashable, Sendable {
   /// Whether the run installed DC/OS or waited for an installation in progress.
   package var changed: Bool
@@ -40,8 +39,8 @@ package struct InstallReport: Hashable, Sendable {
     }
   }
 
-  /// Throws unless setup finished for the role. The error is `retry` if the installation can
-  /// resume, and `final` if the node must be reimaged.
+  /// Throws unless DC/OS's setup finished for the node's role. The error is retryable if the
+  /// installation can resume, and final if the node must be reimaged.
   package init(
     _ result: CommandResult, for installation: Installation, on node: NodeName
   ) throws(ForgeError) {

@@ -1,6 +1,5 @@
 package import ForgeModel
 
-/// The parameters for installing DC/OS on one node.
 package struct Installation: Hashable, Sendable {
   /// The role to install, which is never `bootstrap`.
   package var role: NodeRole

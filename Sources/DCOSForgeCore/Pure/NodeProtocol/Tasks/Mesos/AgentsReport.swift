@@ -108,7 +108,7 @@ package struct AgentsReport: Hashable, Sendable {
       var active: Bool
       var registered: Double?
       var reregistered: Double?
-      /// A field that, like `drain`, only Mesos 1.9 and later report.
+      /// Whether the agent gets no new tasks. Like `drain`, it is reported since Mesos 1.9.
       var deactivated: Bool?
       var drain: Drain?
       var resources: MesosResources?

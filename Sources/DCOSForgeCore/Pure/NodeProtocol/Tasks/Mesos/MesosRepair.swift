@@ -3,7 +3,7 @@ package import ForgeModel
 
 /// An operation of ``NodeTask/repairMesos(_:)``. Most print a ``MaintenanceReport``.
 package enum MesosRepair: Hashable, Sendable {
-  /// A read-only check that prints `tasks` and `reservations` for what the agent has.
+  /// A read-only check that prints the word `tasks`, `reservations` or both if the agent has any.
   case inspectAgent
   /// A reset that lets an agent without tasks register with a new ID.
   case resetAgent(NodeRole)
@@ -14,7 +14,8 @@ package enum MesosRepair: Hashable, Sendable {
   case discardLog
   /// A read-only listing of the ``SystemVolumes``. `mounts` has the data disks' mount points.
   case listVolumes(mounts: [String])
-  /// A stop that lasts across reboots, and archives the checkpoint at ``checkpointPath``.
+  /// A stop of the agent that lasts across reboots, and archives its checkpoint (its ID and
+  /// reservations) at ``checkpointPath``.
   case saveAgent(NodeRole)
   /// The reversal of `saveAgent`, so that the agent runs again on the same system disk.
   case resumeAgent(NodeRole)

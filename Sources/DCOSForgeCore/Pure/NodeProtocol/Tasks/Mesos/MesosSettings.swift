@@ -77,7 +77,7 @@ package struct MesosSettings: Hashable, Sendable {
     ]
   }
 
-  /// Uses `force`, because the agents that the quota relies on may not have registered yet.
+  /// Returns the calls that set a quota, with `force` because agents may not have registered yet.
   private func calls(setting quota: JSONValue, of role: String, replacing: Bool) -> [OperatorCall] {
     guard !hasQuotaConfigs else {
       return [

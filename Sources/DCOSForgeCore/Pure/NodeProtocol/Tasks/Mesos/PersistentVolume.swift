@@ -26,7 +26,7 @@ package struct PersistentVolume: Hashable, Sendable {
     return parts.count == 3 ? "/" + parts[0].replacing("_", with: "/") : nil
   }
 
-  /// Compares only the agent and the ID, so that it does not matter which server described them.
+  /// Compares only the agent and the ID, so that a master's and an agent's reports of it are equal.
   package static func == (one: Self, other: Self) -> Bool {
     one.agent == other.agent && one.id == other.id
   }

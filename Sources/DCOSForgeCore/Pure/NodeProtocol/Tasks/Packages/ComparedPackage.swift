@@ -1,8 +1,8 @@
 package import ForgeModel
 import ForgeSupport
 
-/// A DC/OS package for a recovered installer, compared between its source and a second node. Nodes
-/// keep no checksums of their packages, so only the comparison reveals a manual edit.
+/// A DC/OS package for a recovered installer, compared between the node that it is copied from and
+/// a second node. Nodes keep no checksums of packages, so only this reveals a manual edit.
 package struct ComparedPackage: Sendable {
   package let id: PackageID
   let info: PackageListing.Info

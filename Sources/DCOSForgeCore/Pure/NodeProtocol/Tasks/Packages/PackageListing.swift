@@ -16,7 +16,7 @@ package struct PackageListing: Sendable {
 
   /// The content of a DC/OS package's `pkginfo.json`.
   struct Info: Decodable {
-    /// A name, an ID, or an object with a name and a variant (`expand_require` in pkgpanda).
+    /// A required package: a name, an ID, or a name and a variant (`expand_require` in pkgpanda).
     struct Requirement: Decodable {
       let name: String
 

@@ -24,7 +24,6 @@ package struct PackageID: Hashable, Sendable, CustomStringConvertible {
   package var archivePath: String { "packages/\(name)/\(self).tar.xz" }
 }
 
-/// A request to read a node's DC/OS packages.
 package enum PackageRequest: Hashable, Sendable {
   case build
   case files(PackageID)

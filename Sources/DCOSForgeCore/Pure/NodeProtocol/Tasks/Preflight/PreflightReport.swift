@@ -137,8 +137,8 @@ package struct PreflightReport: Hashable, Sendable {
     self.isInstalled = isInstalled
   }
 
-  /// Returns the output that a node would print for these results. It prints only `state` if DC/OS
-  /// is installed, and runs no checks if the download failed.
+  /// Returns the output that a node would print for these results. A real node prints only `state`
+  /// if DC/OS is installed, and runs no checks if the download of `dcos_install.sh` failed.
   package static func text(
     _ state: InstallationRecord, installer: FetchedInstaller? = nil, run: RunRecord? = nil,
     sockets: SocketsRecord? = nil, paths: [PathRecord] = []

@@ -4,7 +4,7 @@ package import ForgeModel
 package struct Preparation: Hashable, Sendable {
   /// The node's role. The bootstrap node needs only Docker and basic tools such as curl.
   package var role: NodeRole
-  /// The DC/OS version, which adds net-tools for 1.12 and `nogroup` before 1.11.12, for example.
+  /// The DC/OS version. 1.12 also needs net-tools, and those before 1.11.12 the group `nogroup`.
   package var version: DCOSVersion
   package var packages: PackageSpec
   package var proxy: ProxySpec?

@@ -1,6 +1,5 @@
 package import ForgeModel
 
-/// The prerequisites that ``NodeTask/prepare(_:)`` checked and fixed.
 package struct PrepareReport: Hashable, Sendable {
   package var items: [PrerequisiteRecord]
 

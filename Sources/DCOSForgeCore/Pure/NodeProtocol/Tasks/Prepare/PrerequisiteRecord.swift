@@ -1,4 +1,3 @@
-/// The state of one prerequisite on one node.
 package struct PrerequisiteRecord: Hashable, Codable, Sendable {
   static let kind = "item"
 

@@ -5,7 +5,7 @@ package struct KeysReport: Codable, Hashable, Sendable {
   static let kind = "keys"
 
   package var file: [String]
-  /// The keys in cloud-init's user data. The first was the cluster's when the VM was created.
+  /// The keys in cloud-init's user data. The first is the cluster's key as of the VM's creation.
   package var seed: [String]
   /// The lines that dcosforge manages, or nil until it first edits the file.
   package var added: [String]?
@@ -30,7 +30,7 @@ package struct KeyEdit: Hashable, Sendable {
   /// The Base64 keys whose lines are removed.
   package var remove: [String] = []
   package var append: [String] = []
-  /// The lines recorded as managed while `authorized_keys` may be either the old or the new file.
+  /// The lines to record as dcosforge's during the edit, when either the old or new file may exist.
   package var during: [String] = []
   package var after: [String] = []
 

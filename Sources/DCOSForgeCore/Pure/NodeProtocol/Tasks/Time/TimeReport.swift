@@ -20,7 +20,6 @@ extension TimeSettings {
   }
 }
 
-/// The result of configuring a node's time service.
 package struct TimeReport: Hashable, Sendable {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "time"
@@ -29,7 +28,7 @@ package struct TimeReport: Hashable, Sendable {
     package var state: PrerequisiteRecord.State
     /// The systemd unit of the time service.
     package var unit: String?
-    /// The configuration file that lists the time servers.
+    /// The reason why the service was restarted, or else the path of its configuration file.
     package var detail: String?
 
     package init(state: PrerequisiteRecord.State, unit: String, detail: String) {

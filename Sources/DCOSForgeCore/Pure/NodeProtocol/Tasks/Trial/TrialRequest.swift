@@ -6,16 +6,16 @@ package struct TrialRequest: Hashable, Sendable {
   package enum Part: Hashable, Sendable {
     /// A check whether the restore of a backup is pending, which launches nothing.
     case check
-    /// The launch of an app for each app ID and agent host name, followed by a listing. It is
-    /// refused if agents have persistent volumes but Marathon has no apps, as a restore may be
-    /// pending.
+    /// The launch of one app per entry, which maps an app ID to an agent's host name, followed by a
+    /// listing. It is refused if agents have persistent volumes but Marathon has no apps, as a
+    /// restore may be pending.
     case launch([String: String], hasVolumes: Bool)
     /// The deletion of the apps with these IDs, followed by a listing.
     case delete([String])
   }
 
-  /// The command that launched a trial, whose name starts the run ID. `up` holds the lease, and
-  /// also stands for `wipe`.
+  /// The command that launched a trial, whose name starts the run ID. `up` also stands for `wipe`,
+  /// and its trials run while the command holds the lease.
   package enum Origin: String, CaseIterable, Sendable {
     case up, diagnose
   }
@@ -47,7 +47,7 @@ package struct TrialRequest: Hashable, Sendable {
   static let memory = 32.0
 
   package var part: Part
-  /// The run ID, as `COMMAND-TIME` with an ``Origin`` and milliseconds since 1970.
+  /// The run ID, such as `up-1714566600000`: the command, and its time in milliseconds since 1970.
   package var run: String
   var master: IPv4Address
 

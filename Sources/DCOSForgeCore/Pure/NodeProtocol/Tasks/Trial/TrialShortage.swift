@@ -2,7 +2,7 @@ import ForgeModel
 import ForgeSupport
 
 extension AgentsReport.Answer.Slave {
-  /// Half of the thousandth to which Mesos rounds.
+  /// The tolerance for comparing resources, which Mesos rounds to thousandths.
   private static let tolerance = 0.0005
   private static let maximumShownRoles = 3
 

@@ -35,7 +35,8 @@ take_growing() {
   (($(stat -c %s -- "$copy") >= 16)) || rm -- "$copy"
 }
 
-# by_zxid PREFIX: prints the zxid and path of each such file, the oldest first.
+# by_zxid PREFIX: prints the zxid (ZooKeeper's transaction number) and path of each file named
+# PREFIX.ZXID, the oldest first.
 by_zxid() {
   local file
   for file in "$1".*; do
@@ -70,7 +71,8 @@ copy_zookeeper() {
     if [[ $file == "${needed[-1]}" ]]; then take_growing "$file"; else take "$file"; fi || return
   done
   for file in "$snapshots"/{current,accepted}Epoch; do
-    # A power cut corrupts these first, and ZooKeeper derives missing ones from the last zxid.
+    # A power cut corrupts the epoch files first, so an offline backup omits the suspect ones.
+    # ZooKeeper derives missing ones from the last zxid.
     if ((is_offline)) && [[ $file == */currentEpoch || ! -s $file ]]; then continue; fi
     [[ ! -e $file ]] || cp -- "$file" "$content$file" || return
   done
@@ -116,7 +118,8 @@ dump_stopped_etcd() (
   rm -rf etcd && return "$status"
 )
 
-# The log is written only when a node first registers, or a master is elected.
+# copy_overlay_log: copies the overlay network's replicated log, and retries if it changed
+# meanwhile. That is rare: it is written only when a node first registers, or a master is elected.
 copy_overlay_log() {
   local log before
   find_replicated_logs
@@ -220,7 +223,8 @@ save_definitions() {
   done
 }
 
-# omit_trial_apps FILE: a failure leaves the list as it is, since restore skips them too.
+# omit_trial_apps FILE: removes the trial's apps from Marathon's list. A failure leaves the list as
+# it is, since restore skips them too.
 omit_trial_apps() {
   grep -qF DCOSFORGE_TRIAL "$1" || return 0
   /opt/mesosphere/bin/dcos-shell python3 -c '
@@ -257,7 +261,8 @@ back_up() {
   { read -r id </var/lib/dcos/cluster-id; } 2>/dev/null
   json manifest format: 1 cluster "$cluster" cluster_id "$id" version "$release" node "$HOSTNAME" \
     created "$(date -u +%FT%TZ)" missing "$missing" >MANIFEST.json || return
-  # OpenSSL escapes names differently, and marks them with an asterisk.
+  # Unusual file names go to sha256sum, because OpenSSL escapes them differently. sed removes the
+  # asterisk that OpenSSL puts before each name.
   # shellcheck disable=SC2094 # find skips it
   nice find . -type f ! -path ./SHA256SUMS \
     \( -path '*[!-./_[:alnum:]]*' -exec sha256sum {} + -o -exec "${sha256[@]}" {} + \) |

@@ -1,7 +1,8 @@
 # shellcheck shell=bash disable=SC2154
-# Marks a node of an imported cluster as managed. Parameters: claim, claim_file, inputs (what its
-# DC/OS was installed from; empty to record nothing), id (of that configuration), and old_claim and
-# old_inputs, which may be replaced. `attributes` has one entry on an agent: the cluster file's.
+# Marks a node of an imported cluster as managed. Parameters: claim (the cluster and node that it
+# is), claim_file, inputs (what its DC/OS was installed from; empty to record nothing), id (of that
+# configuration), and old_claim and old_inputs, which may be replaced. `attributes` has one entry on
+# an agent: the Mesos attributes from the cluster file.
 
 mkdir -p "$state_folder" || die "cannot create $state_folder"
 state=present
@@ -15,7 +16,7 @@ if [[ $REPLY != "$claim" ]]; then
   keep_file "${claim_file##*/}" "$claim"
   state=added
 fi
-# Write the record after the claim: a record without a claim means a VM that dcosforge created.
+# Save the inputs after the claim: a node with inputs but no claim is taken for dcosforge's own VM.
 if [[ -n $inputs && $installed == "$old_inputs" ]]; then
   [[ -z ${attributes[0]+set} ]] || keep_file attributes-applied "${attributes[0]}"
   keep_file installed "$inputs"

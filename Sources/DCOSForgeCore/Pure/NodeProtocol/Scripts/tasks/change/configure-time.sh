@@ -34,7 +34,7 @@ main() {
   finish
 }
 
-# restart_service WHY
+# restart_service WHY: enables and restarts the time service, and prints the result with the reason.
 restart_service() {
   local output=''
   unit_starts "$time_unit" || output=$(systemctl enable "$time_unit" 2>&1) ||

@@ -5,7 +5,7 @@
 make_work_folder
 unit=dcosforge-fetch
 
-# Runs in the detached unit.
+# fetch_packages: has pkgpanda download the packages. Runs in its own systemd unit (detached.sh).
 fetch_packages() {
   set +u
   . "$mesosphere/environment.export" || return
@@ -23,7 +23,8 @@ has_room() {
   ((free > ${used:-0}))
 }
 
-# No node is upgraded until all masters pass this check. A node with the new release may finish.
+# Refuse a release that fails with NetworkManager. No node is upgraded until all masters pass this
+# check. A node that already has the new release, or is switching to it, may finish.
 find_release
 if [[ -n $fails_with_network_manager && $fails_with_network_manager != "$release" &&
   ! -e $mesosphere/install_progress ]] && has_network_manager; then
@@ -37,7 +38,7 @@ if ! fetch_upgrade; then
 fi
 if ((!joined)) && [[ -e $state_folder/$unit.key && ! -e $state_folder/$unit.status &&
   -d $mesosphere/active && ! -e $mesosphere/install_progress ]]; then
-  # After a power cut in the middle of a fetch, files of its packages may be empty.
+  # Remove an unfinished fetch's inactive packages: after a power cut, their files may be empty.
   for id in "${packages[@]}"; do
     [[ $mesosphere/active/${id%%--*} -ef $mesosphere/packages/$id ]] ||
       rm -rf -- "$mesosphere/packages/$id"

@@ -7,7 +7,8 @@ make_work_folder
 unit=dcosforge-generate
 unproved=86
 
-# Runs in the detached unit. On a mismatch, keeps the directory for the operator to compare.
+# prove: checks that the installer reproduces the configuration ID in `proof`. On a mismatch, keeps
+# the directory for the operator to compare. Runs in its own systemd unit (detached.sh).
 prove() {
   local id
   ((${#proof[@]})) || return 0
@@ -19,7 +20,7 @@ prove() {
     [[ ${id%%$'\n'*} == "${proof[0]}" ]] || return "$unproved"
     echo "$sha256" >"$state_folder/proved"
   fi
-  # On an imported cluster, the parent directory may be the operator's own.
+  # Remove proof/ only if it is empty: on an imported cluster, it may be the operator's own.
   rm -rf proof/dcos-config--setup_*
   rmdir proof 2>/dev/null
   return 0
@@ -28,7 +29,7 @@ prove() {
 # Runs in the detached unit. Records success last, and only if the generated files exist.
 generate() {
   cd "$folder" || return 1
-  # A prepared layer includes the stage, which this node does not need.
+  # A prepared layer includes staged packages, which the bootstrap node does not need.
   rm -rf --one-file-system /opt/.dcosforge-stage
   prove || return
   retire_checks || return
@@ -44,8 +45,8 @@ generate() {
   mv -f "$state_folder/generated.new" "$state_folder/generated"
 }
 
-# Moves unconfigured checks away: DC/OS ships everything in check_bins, and the directory's
-# existence affects the configuration ID. A line of `inputs` is a name and 16 digits.
+# Moves away the check programs that `inputs` does not list (as a path and 16 digits): DC/OS ships
+# everything in check_bins, and the directory's existence affects the configuration ID.
 retire_checks() {
   local file
   for file in genconf/check_bins/*; do

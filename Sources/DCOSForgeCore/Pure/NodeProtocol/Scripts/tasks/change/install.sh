@@ -1,12 +1,13 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Installs DC/OS on this node, or resumes doing so. Parameters: role, url, installer, inputs,
-# attributes, region, zone, stages (1 or 0).
+# Installs DC/OS on this node, or resumes doing so. Parameters: role, url, installer (the SHA-256 of
+# dcos_install.sh), inputs (what DC/OS was generated from, to record), attributes, region, zone,
+# stages (1 to use the staged packages).
 
 make_work_folder
 unit=dcosforge-install
 
-# Runs in the detached unit. The preflight has passed in an earlier step; here it would reject a
-# stage, or the files of an interrupted installation.
+# Runs in its own systemd unit (detached.sh). The preflight has passed in an earlier step; here it
+# would reject staged packages, or the files of an interrupted installation.
 install_dcos() {
   if ((uses_stage)); then
     mv -T "$stage_folder" /opt/mesosphere || return 1
@@ -36,7 +37,8 @@ set_attributes() {
     printf "\nMESOS_ATTRIBUTES='%s'\n" "$attributes" >>/var/lib/dcos/mesos-slave-common
 }
 
-# Uses a drop-in: before 1.13, the master unit reads no file that survives an upgrade.
+# Sets the region and zone in a systemd drop-in, because before DC/OS 1.13 the Mesos master's unit
+# reads no environment file that survives an upgrade.
 set_fault_domain() {
   local folder=/etc/systemd/system/dcos-mesos-${role/_/-}.service.d domain
   printf -v domain '{"fault_domain":{"region":{"name":"%s"},"zone":{"name":"%s"}}}' \
@@ -51,7 +53,7 @@ report() {
   look_at_dcos
   # From here on, /var/lib/dcos holds more than the files of user scripts.
   [[ $dcos_state == absent ]] || rm -f "$state_folder/was-empty"
-  # Setup may have finished by itself after a reboot.
+  # Remove the staged packages' manifest here too: setup may have finished by itself after a reboot.
   [[ $dcos_state != installed ]] || rm -f /opt/mesosphere/.dcosforge-stage
   [[ $1 != installed && $1 != joined ]] || record_configuration
   json_file "$state_folder/$unit.log" 16384

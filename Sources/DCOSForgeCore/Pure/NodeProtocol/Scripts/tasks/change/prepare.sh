@@ -67,7 +67,7 @@ fix_selinux() {
 fix_firewalld() {
   quietly systemctl stop firewalld.service
   quietly systemctl disable firewalld.service
-  # Stopping firewalld also removes Docker's iptables rules.
+  # Restart Docker, because stopping firewalld also removes Docker's iptables rules.
   if unit_runs docker.service && [[ $dcos_state == absent ]]; then
     quietly systemctl restart docker.service
   fi

@@ -4,8 +4,8 @@
 
 make_work_folder
 
-# Only the lists show the result: Marathon 1.6 and 1.7 forget an unreachable instance at once, but
-# respond only when they see it end (TaskKiller.scala).
+# Ignore the responses, and let the lists below show the result: Marathon 1.6 and 1.7 forget an
+# unreachable instance at once, but respond only when they see it end (TaskKiller.scala).
 calls=()
 for id in ${tasks[@]+"${tasks[@]}"}; do
   fetch release 5 "$url/v2/tasks/delete?wipe=true" \

@@ -1,10 +1,11 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Repairs what Mesos keeps on this node's disk. Parameters: part, unit, archive.
+# Repairs what Mesos keeps on this node's disk. Parameters: part (runs the function part_PART), unit
+# (of the Mesos master or agent), archive (the path of a copy of the replicated logs).
 
 suffix=replaced-$(date -u +%Y%m%dT%H%M%SZ)
 detail=''
 
-# A lost connection must not leave the unit stopped.
+# stop_for_now: stops the unit until this script exits, even if the connection is lost.
 stop_for_now() {
   trap '' HUP PIPE
   trap 'systemctl start --no-block "$unit"' EXIT
@@ -30,7 +31,8 @@ part_inspect_agent() {
   [[ ! -s $REPLY/meta/resources/resources.info ]] || detail+=' reservations'
 }
 
-# Reservations and persistent volumes are checkpointed elsewhere, in meta/resources, and stay.
+# Makes the agent forget its ID. Its reservations and persistent volumes are checkpointed elsewhere,
+# in meta/resources, and stay.
 part_reset_agent() {
   local latest
   find_agent_work_dir
@@ -47,7 +49,7 @@ part_reset_agent() {
 part_pack_log() {
   local log present=()
   find_replicated_logs
-  # A master that still has its deleted files open must not be stopped.
+  # Check before the stop: a master whose log was deleted has it only in its open files.
   ! is_empty_replica "$REPLY/replicated_log" || die 'this master has no replica on disk either'
   mkdir -p "$state_folder" || return
   stop_for_now
@@ -61,7 +63,7 @@ part_install_log() {
   local log packed
   find_replicated_logs
   packed=$'\n'$(tar -tzf "$archive") || return
-  # Each is unpacked on its own file system, so that a rename installs it.
+  # Each log is unpacked on its own file system, so that a rename installs it.
   for log in "${replicated_logs[@]}"; do
     rm -rf "$log.dcosforge-new" || return
     [[ $packed == *$'\n'"${log##*/}"/* ]] || continue

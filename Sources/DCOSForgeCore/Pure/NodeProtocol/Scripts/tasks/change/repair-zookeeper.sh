@@ -1,12 +1,13 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Inspects or repairs this master's ZooKeeper files. Parameters: part, the array volumes.
+# Inspects or repairs this master's ZooKeeper files. Parameters: part (runs the function part_PART),
+# the array volumes (the IDs of persistent volumes to look for).
 
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
 snapshots=$zookeeper/snapshot/version-2
 suffix=corrupt-$(date -u +%Y%m%dT%H%M%SZ)
 detail=''
 
-# A lost connection must not leave the unit stopped.
+# stop_for_now: stops Exhibitor until this script exits, even if the connection is lost.
 stop_for_now() {
   trap '' HUP PIPE
   trap 'systemctl start --no-block dcos-exhibitor.service' EXIT
@@ -15,7 +16,8 @@ stop_for_now() {
 
 is_torn() { [[ -e $snapshots/$1 ]] && ! grep -aqxE '[0-9]+' "$snapshots/$1"; }
 
-# Without a complete snapshot, ZooKeeper 3.4 would load the logs as if they were the whole tree.
+# has_lost_snapshots: whether snapshots exist and none is complete. ZooKeeper 3.4 would then load
+# the logs as if they were the whole tree.
 has_lost_snapshots() {
   local file
   for file in "$snapshots"/snapshot.*; do
@@ -58,7 +60,8 @@ part_reset() {
   detail="previous data in $zookeeper/*/version-2.$suffix"
 }
 
-# Marathon's IDs are APP#PATH#UUID, and dcos-commons's a UUID; both store it as plain text.
+# Prints the volumes whose UUID is nowhere in ZooKeeper's files. Marathon's volume IDs are
+# APP#PATH#UUID, and those of dcos-commons a bare UUID; both store the UUID as plain text.
 part_list_unknown() {
   local id found
   found=$(grep -rahoF -f <(printf '%s\n' "${volumes[@]##*#}") \

@@ -33,8 +33,8 @@ if ((with_zookeeper)); then
 fi
 ((!with_etcd)) || servers+=(dcos-etcd.service) directories+=("$etcd/default.etcd")
 
-# A rebuild also replaces Mesos's logs, and empties CockroachDB, whose ranges have lost their
-# quorum. Units are fenced even if they are not installed yet.
+# `fenced` lists the units that are kept from starting, even if they are not installed yet. A
+# rebuild also replaces Mesos's logs, and empties CockroachDB, whose ranges have lost their quorum.
 fenced=(${servers[@]+"${servers[@]}"}) state=''
 reason='a restore is in progress: repeat that command'
 { read -r state <"$state_folder/rebuild"; } 2>/dev/null
@@ -51,7 +51,8 @@ fi
 
 fence_of() { REPLY=/etc/systemd/system/$1.d/dcosforge-restore.conf; }
 
-# need_space DIRECTORY KIB; ZooKeeper does not survive a full file system.
+# need_space DIRECTORY KIB: exits unless that much and 256 MiB more are free, because ZooKeeper does
+# not survive a full file system.
 need_space() {
   local free needed=$(($2 + 262144))
   free=$(df -Pk "$1" | awk 'NR == 2 { print $4 }')
@@ -79,7 +80,8 @@ part_space() {
     need_space "${zookeeper%/*}" $((copies * unpacked))
 }
 
-# Always runs detach_zookeeper.py: a previously restored copy also has the original's cluster ID.
+# Puts ZooKeeper's data beside the live data, after detach_zookeeper.py has closed its sessions.
+# That always runs, because a cluster restored earlier also has the original's cluster ID.
 stage_zookeeper() {
   local name new arguments=("${masters[@]}")
   if ((rebuilds)); then
@@ -96,7 +98,8 @@ stage_zookeeper() {
 
 etcdctl() { ETCDCTL_API=3 /opt/mesosphere/bin/etcdctl "$@" >&2; }
 
-# A snapshot holds its keys and its members as plain text.
+# has_foreign_calico_nodes: whether etcd's snapshot lists Calico nodes, and lacks one of these
+# masters as a member. grep suffices, because a snapshot holds keys and members as plain text.
 has_foreign_calico_nodes() {
   local master
   grep -qF "$calico_nodes" "$content/etcd.db" || return
@@ -138,8 +141,9 @@ stage_etcd() {
     chown -R --reference="$etcd" "$etcd/default.etcd.restore"
 }
 
-# An archive written by commit f3c29dd has no v2 keys, so the current ones are carried over. After
-# an interrupted restore they may be gone, so the file saved by that run is used.
+# Saves etcd's v2 keys for loading later. An archive of dcosforge's commit f3c29dd has none, so the
+# current ones are carried over. After an interrupted restore they may be gone, so the file saved by
+# that run is used.
 stage_keys() {
   local listing=$content/etcd-v2.json master
   [[ -e $listing || ! -e $keys ]] || return 0
@@ -155,7 +159,8 @@ stage_keys() {
   fi
 }
 
-# Raises the epoch here, because a later run that replaces the data would pass a different one.
+# Prepares Mesos's logs and an empty CockroachDB directory for a rebuild. Raises ZooKeeper's epoch
+# already here, because a later run that replaces the data would pass a different one.
 stage_rebuild() {
   local log
   for log in "${replicated_logs[@]}"; do
@@ -169,7 +174,8 @@ stage_rebuild() {
   raise_epoch
 }
 
-# An interrupted restore may have replaced the log on the other masters, so what it staged stays.
+# Puts the overlay network's log beside the live one. Without with_overlay, the copy from an
+# interrupted restore stays, because that run may have replaced the log on the other masters.
 stage_overlay() {
   ((with_overlay)) || return 0
   rm -rf "$overlay.restore" || return
@@ -193,8 +199,8 @@ part_stage() {
   rm -rf "$content" && sync
 }
 
-# A server with the newer data would win the election and undo the restore. So none may start until
-# all masters have the backup, not even after a reboot.
+# fence UNIT: keeps the unit from starting, even after a reboot, until all masters have the backup.
+# A server with the newer data would win the election and undo the restore.
 fence() {
   fence_of "$1"
   mkdir -p "${REPLY%/*}" &&
@@ -221,7 +227,9 @@ stop_services() {
   ((${#servers[@]} == 0)) || systemctl stop ${clients[@]+"${clients[@]}"} "${servers[@]}"
 }
 
-# A rebuild that starts over must not find half of the data replaced.
+# begin_rebuild STATE: records this master's role in a rebuild, and stops its services. First
+# finishes an interrupted replacement, so that the new rebuild does not find half of the data
+# replaced.
 begin_rebuild() {
   [[ $state != committed ]] || part_replace || return
   mkdir -p "$state_folder" && keep_file rebuild "$1" && stop_services

@@ -16,8 +16,8 @@ run_script() {
   return $status
 }
 
-# Override the functions that need a survey: a script may install any package, and Docker is not set
-# up here.
+# Override the functions that need facts from survey.sh, which is not run here: a script may install
+# any package, and Docker is not set up here.
 needs_yum() { true; }
 lacks_docker_repository() { false; }
 run_docker() { quietly systemctl "$1" docker.service; }

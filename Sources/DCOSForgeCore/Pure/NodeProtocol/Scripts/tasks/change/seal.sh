@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
-# Removes the machine's identity from its disk, so that each overlay on it boots as a new machine,
-# then powers off.
+# Removes the machine's identity from its disk, so that each copy-on-write disk over it boots as a
+# new machine, then powers off.
 
 # erase PATH...: overwrites and removes files and directories. Otherwise the host keys, and their
-# copies in cloud-init's seed, would be readable in the free blocks of every overlay.
+# copies in cloud-init's data, would be readable in the free blocks of every VM made from this disk.
 erase() {
   local path
   for path; do
@@ -33,7 +33,7 @@ look_at_dcos
 
 erase /etc/ssh/ssh_host_* /var/lib/cloud/{data,handlers,instance,instances,sem}
 forget_network
-# Stop the service, or it would write the seed again at shutdown.
+# Stop the service, or it would write the random seed again at shutdown.
 systemctl stop systemd-random-seed.service >&2
 rm -f /var/lib/systemd/random-seed /etc/docker/key.json /var/lib/docker/engine-id
 rm -rf -- /var/log/cloud-init*.log /var/log/journal/* "$state_folder"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# Serves genconf/serve with nginx. Parameters: folder, image, archive (may be empty), published
-# (ADDRESS:PORT).
+# Serves genconf/serve with nginx. Parameters: folder (which contains genconf), image (nginx's),
+# archive (a file with that image, or empty to pull it), published (ADDRESS:PORT).
 
 make_work_folder
 served=$folder/genconf/serve

@@ -1,8 +1,9 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Changes the attributes of a Mesos agent. Parameters: part, unit, text, zone.
+# Changes the attributes of a Mesos agent. Parameters: part (runs the function part_PART), unit (the
+# agent's), text (the new MESOS_ATTRIBUTES), zone (the new fault domain zone, or empty).
 
-# From DC/OS 2.1 on, an executor that reconnects starts the agent through its socket, which also
-# cancels a stop job (socket_enter_running in systemd 219).
+# Stop and start the agent's socket unit too. From DC/OS 2.1 on, an executor that reconnects starts
+# the agent through it, which also cancels a stop job (socket_enter_running in systemd 219).
 units=("$unit")
 ! has_unit "${unit%.service}.socket" || units=("${unit%.service}.socket" "$unit")
 
@@ -44,7 +45,7 @@ part_begin() {
   sync && start_agent
 }
 
-# Leaves the socket up for the executors.
+# Restarts the agent with added attributes. Its socket unit stays up, so executors can reconnect.
 part_extend() {
   write_attributes && sync && systemctl restart "$unit"
 }

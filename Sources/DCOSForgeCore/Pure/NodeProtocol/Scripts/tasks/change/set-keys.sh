@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
-# Edits the authorized_keys of $account, and prints them. Given, unless it only prints: own (the
-# cluster's key in Base64), remove (other keys), append (lines), during and after (the record of
-# lines added by dcosforge, during and after the edit).
+# Edits the authorized_keys of $account, and prints them. Parameters: own (the cluster's key in
+# Base64; empty to only print), remove (other keys), append (lines), during and after (the lines to
+# record as added by dcosforge, during and after the edit).
 
-# has_key TEXT KEY...
+# has_key LINE KEY...: whether a line of authorized_keys contains one of these Base64 keys.
 has_key() {
   local key
   for key in "${@:2}"; do
@@ -31,7 +31,8 @@ edit() {
   [[ -n $has_own ]] ||
     die "$key_file lacks the cluster's key: make it a link to the file that sshd reads"
   if ! rewrite "$key_record" "$during" || ! rewrite "$key_file" "$text$append"; then
-    # Commenting a line out needs no disk space. Recheck each offset: `read` drops NUL bytes.
+    # The disk may be full, so comment the revoked keys out in place, which needs no space. Recheck
+    # each offset: `read` drops NUL bytes.
     for offset in ${revoked[@]+"${revoked[@]}"}; do
       line=$(tail -c "+$((offset + 1))" -- "$key_file" | head -n 1)
       ! has_key "$line" "${remove[@]}" || has_key "$line" "$own" ||

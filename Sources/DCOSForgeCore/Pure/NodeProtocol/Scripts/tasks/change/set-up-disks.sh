@@ -13,7 +13,7 @@ done
 
 is_kept() { [[ " ${kept[*]-} " == *" $1 "* ]]; }
 
-# find_device SERIAL: sets REPLY.
+# find_device SERIAL: sets REPLY to the device of the disk with that serial number, or exits.
 find_device() {
   local file
   for file in /sys/block/*/serial; do
@@ -87,7 +87,7 @@ mount_disk() {
   systemctl enable --quiet "$unit" && systemctl start "$unit"
 }
 
-# grow DEVICE TYPE MOUNT
+# grow DEVICE TYPE MOUNT: grows a file system to the size of its device.
 grow() {
   local before after
   before=$(stat -f -c %b "$3")
@@ -117,8 +117,9 @@ grow_root() {
   grow "/dev/${block##*/}" "$(findmnt -no FSTYPE /)" /
 }
 
-# DC/OS offers what was free at an agent's first start (make_disk_resources.py). Measured again, a
-# disk in use would shrink, and Mesos would not recover the agent; so the sizes are only raised.
+# Updates the disk space that the agent offers to Mesos. DC/OS offers what was free at an agent's
+# first start (make_disk_resources.py). Measured again, a disk in use would shrink, and Mesos would
+# not recover the agent; so the sizes are only raised.
 update_resources() {
   /opt/mesosphere/bin/python3 - "$@" <<'END'
 import glob, json, os, re, shutil, subprocess, sys

@@ -1,8 +1,10 @@
 # shellcheck shell=bash disable=SC2154
-# Downloads and unpacks DC/OS into the stage. dcos_install.sh is only read, so it needs no checksum
-# here: install.sh later compares the stage with a verified dcos_install.sh. Parameters: url.
+# Stages DC/OS's packages: downloads and unpacks them ahead of the installation (see stage.sh).
+# dcos_install.sh is only read, so it needs no checksum here: install.sh later compares the stage
+# with a verified dcos_install.sh. Parameters: url.
 
-# In memory: dcos_install.sh holds configuration, which must not stay in a layer's free blocks.
+# The work directory is in memory: dcos_install.sh holds configuration, which must not stay in the
+# free blocks of a prepared layer.
 make_work_folder
 # The space that unpacking needs, as a multiple of the archives' size.
 expansion=4
@@ -54,7 +56,7 @@ lock_stage || die 'another run is still staging packages on this node'
 look_at_dcos
 [[ $dcos_state == absent ]] || report skipped "DC/OS is $dcos_state"
 if ! download dcos_install.sh >"$work/installer" 2>"$work/errors"; then
-  # A stage from a prepared layer may still be the right one.
+  # Exit without discarding the stage: one from a prepared layer may still be the right one.
   tail_of "$work/errors" 300
   die "could not fetch dcos_install.sh: $REPLY"
 fi

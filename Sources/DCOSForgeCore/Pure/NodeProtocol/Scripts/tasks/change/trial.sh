@@ -1,7 +1,8 @@
 # shellcheck shell=bash disable=SC2154,SC2317
 # One round of a trial on a master. Parameters: part (check, launch or delete), url (Marathon's),
-# run, items (the apps to create, or the IDs to delete), has_volumes (1 if an agent has a persistent
-# volume), silence (seconds) and archive (where restore uploads its backup).
+# run (the run's ID), items (the apps to create, or the IDs to delete), has_volumes (1 if an agent
+# has a persistent volume), silence (the seconds without a request after which the master deletes
+# the apps) and archive (where restore uploads its backup).
 
 name=dcosforge-trial-$run
 program=$state_folder/$name.sh heartbeat=/run/$name
@@ -68,15 +69,15 @@ refuse() {
   exit 0
 }
 
-# give_up NAME: ends the round with that response in place of the list.
+# give_up NAME: ends the round, and prints the response to the call NAME instead of the app list.
 give_up() {
   json_fetched apps "$1" 65536
   finish
   exit 0
 }
 
-# A new app revives offers, and Marathon destroys the offered volumes that it does not know
-# (OfferMatcherReconciler.scala).
+# Refuses a trial while a restore may be pending. A new app makes Marathon ask for offers, and it
+# destroys the offered volumes that it does not know (OfferMatcherReconciler.scala).
 part_check() {
   local file kind
   for file in "$state_folder/rebuild" "$archive" \

@@ -18,7 +18,8 @@ upgrade() {
     [[ -e $name || ! -e $name.old ]] || mv "$name.old" "$name" || return
   done
   if ((fits)) && [[ ! -e $mesosphere/install_progress ]]; then
-    # DC/OS's upgrade instructions for agents begin with this. The swap recreates the directory.
+    # DC/OS's upgrade instructions for agents begin by removing this library. The swap recreates its
+    # directory.
     [[ -e /etc/mesosphere/roles/master ]] || rm -f "$mesosphere/lib/libltdl.so.7"
     # dcosforge runs its own checks; from 1.12 on, the script's checks are empty.
     bash "$upgrade_script" --skip-checks --verbose
@@ -29,7 +30,8 @@ upgrade() {
   fi
 }
 
-# note_unfinished: marks the record, so that it matches no configuration until the `end` part.
+# note_unfinished: marks the file `installed`, which lists what DC/OS was installed from, so that it
+# matches no configuration until the `end` part.
 note_unfinished() {
   local before=''
   { before=$(<"$state_folder/installed"); } 2>/dev/null
@@ -37,7 +39,8 @@ note_unfinished() {
   keep_file installed "$before"$'\n'"unfinished $change"
 }
 
-# revert_scripts: pkgpanda never fetches a package again, so an edited detect script would stay.
+# revert_scripts: restores edited ip-detect scripts from the configuration package. pkgpanda never
+# fetches a package again, so the edits would stay.
 revert_scripts() {
   local name file expanded=$mesosphere/etc/expanded.config.json
   find_release
@@ -93,7 +96,7 @@ if ! fetch_upgrade; then
   exit 0
 fi
 if ((!joined)); then
-  # After a power cut during the swap, the new files may be empty.
+  # Skip the swap only if no earlier one was cut short: after a power cut, new files may be empty.
   if is_active && [[ ! -e $state_folder/$unit.key || -e $state_folder/$unit.status ]]; then
     : >"$state_folder/$unit.log"
     complete current ''

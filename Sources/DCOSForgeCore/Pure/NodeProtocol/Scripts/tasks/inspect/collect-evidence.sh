@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154,SC2016
 # Collects everything on this node that may explain a fault; changes nothing, needs no temporary
 # file. Parameters: role, address, the arrays units and journal_units, container (may be empty),
-# seconds, limit.
+# seconds (for everything), limit (the bytes to keep of each command's output).
 
 # json_text: escapes standard input for a JSON string, without the quotes.
 json_text() {
@@ -46,7 +46,7 @@ for unit in "${journal_units[@]}"; do
 done
 
 part system 3 bash -c 'uname -a; cat /etc/os-release /proc/uptime /proc/loadavg; free -m'
-# With -p, systemd 219 stops at the first unit that lacks one of the properties.
+# Filter with grep: with -p, systemd 219 stops at the first unit that lacks one of the properties.
 part units 6 bash -o pipefail -c 'systemctl show -- "${@:2}" | grep -E "^($1)=|^\$"' \
   units "${properties//,/|}" "${units[@]}"
 part failed-units 4 systemctl list-units --all --failed --full --no-legend --no-pager

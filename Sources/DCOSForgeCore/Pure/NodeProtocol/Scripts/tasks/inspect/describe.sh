@@ -8,7 +8,7 @@ json dcos state "$dcos_state" roles "$dcos_roles" detail "$dcos_detail" release 
 address='' masters='' id='' claim='' record=false
 if [[ $dcos_state == installed ]]; then
   address=$(exec_detect_ip timeout 20)
-  # DC/OS ignores master_list for masters behind a load balancer.
+  # Look the masters up in DNS if they are behind a load balancer: DC/OS then ignores master_list.
   { grep -qs master_list "$config" && ! grep -qs master_http_loadbalancer "$config"; } ||
     masters=$(timeout 10 getent ahostsv4 master.mesos)
 fi

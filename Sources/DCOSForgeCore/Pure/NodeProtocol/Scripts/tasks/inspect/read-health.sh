@@ -45,7 +45,8 @@ print_part() {
     units)
       print_outcome units
       ((member && !runs_checks)) || return 0
-      # The last result of DC/OS's checks may be a minute old, and any failed unit fails them.
+      # Rerun DC/OS's checks if a unit has failed: that fails them, and their last result may be a
+      # minute old.
       ! has_failed_run || start checks check_node
       ! checks_are_running || start previous-checks previous_checks
       ;;
@@ -80,7 +81,7 @@ print_probes() {
     [[ $name != mesos-master ]] || ask_leader
     json_fetched probe "probe.$name" "$bytes" name "$name"
     read -r status <"$work/probe.$name.status"
-    # Exhibitor is expected to time out while a peer is down.
+    # Retry a timeout, except Exhibitor's, which is expected while a peer is down.
     [[ $status == 28 && $name != exhibitor ]] && ask_alone "$index" && continue
     { [[ $name == etcd ]] && retry_etcd "$index"; } || unset "probe_names[index]"
   done

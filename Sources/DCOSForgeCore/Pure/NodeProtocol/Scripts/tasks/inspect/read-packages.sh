@@ -1,9 +1,11 @@
 # shellcheck shell=bash disable=SC2154
-# Reads DC/OS's packages. Writes nothing, not even a temporary file. Parameters: part, id, excludes.
+# Reads DC/OS's packages. Writes nothing, not even a temporary file. Parameters: part (build, files
+# or archive), id (the package's), excludes (the paths to leave out of its archive).
 
 home=/opt/mesosphere
 
-# The order of package_ids is part of the configuration ID.
+# Prints the version and the package list. The list comes from package_ids, whose order is part of
+# the configuration ID.
 print_build() {
   local exchanging=false
   [[ ! -e $home/install_progress ]] || exchanging=true
@@ -12,9 +14,10 @@ print_build() {
   finish
 }
 
-# tar restored each file's mtime from the build, which wrote pkginfo.json first. So a file was
-# written on this node if it is a day newer than pkginfo.json's mtime, or newer than its ctime. Only
-# the latter applies to a symlink, which has the release's date even in an older package
+# Lists a package's files, their checksums, and whether each was written on this node. tar restored
+# each file's mtime from the build, which wrote pkginfo.json first. So a file was written here if it
+# is a day newer than pkginfo.json's mtime, or newer than pkginfo.json's ctime. Only the ctime test
+# applies to a symlink, which has the release's date even in an older package
 # (make_bootstrap_tarball in pkgpanda/build). An unreadable file has no checksum.
 print_files() {
   local entries sums built unpacked

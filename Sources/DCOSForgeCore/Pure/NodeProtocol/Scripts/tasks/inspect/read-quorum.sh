@@ -12,7 +12,7 @@ for master in "${masters[@]}"; do
   start "$master" ask_zookeeper "$master"
   [[ $addresses =~ "|-- $master"$'\n'\ +'/32 host LOCAL' ]] && own=$master
 done
-# Exhibitor asks all masters itself before it answers.
+# Allow Exhibitor more time, because it asks all masters itself before it answers.
 # shellcheck disable=SC2034
 limit=15
 if [[ -n $own ]]; then
