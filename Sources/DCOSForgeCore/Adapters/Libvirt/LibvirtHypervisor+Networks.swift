@@ -71,7 +71,8 @@ extension LibvirtHypervisor {
       try network.add(NetworkXML.dhcpHost(host), to: .dhcpHost)
     }
     let names = definition.hosts.map { NetworkXML.DNSEntry($0, domain: definition.domain) }
-    for entry in live.dns where !names.contains(entry) {
+    let probe = NetworkXML.DNSEntry(address: "\(definition.gateway)", name: "dcosforge-refresh")
+    for entry in live.dns where !names.contains(entry) && entry != probe {
       try network.delete(entry.element.rendered, from: .dnsHost)
     }
     for entry in names where !live.dns.contains(entry) {
@@ -79,8 +80,8 @@ extension LibvirtHypervisor {
     }
     // Add and delete a dummy DNS entry, so that libvirt starts a dnsmasq that has died
     // (`networkRefreshDhcpDaemon`). Updating a DHCP entry instead would also affect the firewall.
-    let probe = NetworkXML.DNSEntry(address: "\(definition.gateway)", name: "dcosforge-refresh")
-    try network.add(probe.element.rendered, to: .dnsHost)
-    try network.delete(probe.element.rendered, from: .dnsHost)
+    // A concurrent or interrupted call may already have added or deleted the probe.
+    do { try network.add(probe.element.rendered, to: .dnsHost) } catch where error.isWrongState {}
+    do { try network.delete(probe.element.rendered, from: .dnsHost) } catch where error.isWrongState {}
   }
 }
