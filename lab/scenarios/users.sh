@@ -14,7 +14,8 @@ as() {
     PATH="$homes/share:/usr/bin:/bin" LD_LIBRARY_PATH="$homes/share" "${@:2}"
 }
 
-# init_cluster USER OPTION...: runs `init`, then adapts it: the lab is offline and may emulate.
+# init_cluster USER OPTION...: runs `init`, then edits the new cluster file to use the lab's image,
+# installer and accelerator, because the lab is offline and may have no KVM.
 init_cluster() {
   as "$1" dcosforge init --force --masters 1 --agents 1 \
     --dcos-version "$DCOSFORGE_LAB_VERSION" "${@:2}" || return

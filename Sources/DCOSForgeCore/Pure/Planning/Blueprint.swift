@@ -248,8 +248,8 @@ package final class Blueprint: Sendable {
 /// The action that brings a node's VM from its observed state to its wanted state.
 package enum MachineTransition: Hashable, Sendable {
   case keep
-  /// The creation of a VM. Either none exists, or the existing one was defined over an earlier VM's
-  /// disks with unverified settings, which have since been corrected in the cluster file.
+  /// The creation of a VM, or the redefinition of one that was rebuilt over a lost VM's disks from
+  /// a cluster file that has been corrected since.
   case create
   /// The recreation of the cluster's own VM, for the given reason. Either its system disk has
   /// nothing of value, because its first boot was interrupted or it only built a prepared layer, or

@@ -1,7 +1,6 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// The planner's view of one node: its specification, observed state and VM transition.
 struct NodeState {
   var node: NodeSpec
   var transition: MachineTransition

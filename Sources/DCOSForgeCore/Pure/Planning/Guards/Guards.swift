@@ -17,7 +17,8 @@ enum Guard: CaseIterable {
 /// The evaluation of every ``Guard`` against one plan.
 struct Guards {
   let inventory: ClusterInventory
-  /// The cluster as observed, without the metadata changes that the plan records first.
+  /// The cluster as it is now. Unlike `inventory`, it lacks the changes to the VMs' metadata that
+  /// the run is about to write.
   let observed: ObservedCluster
   let plan: Plan
 

@@ -3,7 +3,6 @@
 # Authorizes a public key. Parameters: key (a line of authorized_keys), account, and for an existing
 # machine claim (the cluster and node that it becomes), which is saved in claim_file.
 
-# sync_path PATH: flushes it to disk.
 sync_path() {
   sync -- "$1" 2>/dev/null || sync # coreutils before 8.24 cannot sync a single file
 }
