@@ -112,8 +112,22 @@ import Testing
     try expectOnlyDBHasANewVolume(bench)
   }
 
+  @Test(arguments: versions)
+  func appRunsAgainAfterAWipeErasesTheDiskThatAnInterruptedWipeKept(_ version: DCOSVersion) throws {
+    let bench = try running(version)
+    bench.kill(.rejoin("lxb001"), after: .remove)
+    try bench.up().check()
+    let report = try bench.wipe(["lxb001"])
+    #expect(report.plan.losses.contains { $0.detail.contains("/db") })
+    #expect(!warnings(report).contains { $0.contains("--wipe") })
+    try expectOnlyDBHasANewVolume(bench)
+  }
+
   @Test func deletingDisksWithVolumesThatThePlanCannotNamePrintsTheCommand() throws {
     var bench = try running()
+    // A VM that is off cannot be asked for its volumes, and Mesos forgets it after 15 minutes.
+    bench.cluster.powerOff(agent)
+    try bench.idle(seconds: 900)
     try retireAgent(&bench)
     try bench.idle(seconds: 900)
     let report = try deleteDisks(bench)
@@ -163,7 +177,7 @@ import Testing
     #expect(warnings(report).count { $0.contains(command) } == 1)
   }
 
-  @Test func agentThatMesosHasForgottenKeepsItsInstancesAndGetsTheCommand() throws {
+  @Test func appRunsAgainAfterAnAgentThatMesosHasForgottenIsWiped() throws {
     let bench = try running()
     let (id, address) = (try app("db", bench).agentID, try app("db", bench).host)
     bench.cluster.change {
@@ -171,8 +185,8 @@ import Testing
       $0.ensemble.admitted[id] = nil
     }
     let report = try bench.wipe(["lxb001"])
-    #expect(try app("db", bench).volume == "db#data#1")
-    #expect(warnings(report).contains { $0.contains(command) })
+    #expect(report.plan.losses.contains { $0.key.object == .volume("db#data#1") })
+    try expectOnlyDBHasANewVolume(bench)
   }
 
   @Test func wipeOfTheWholeClusterSaysNothingOfItsApps() throws {

@@ -15,6 +15,9 @@ struct LostVolumes {
   let node: NodeName
   let address: IPv4Address
   var agentID: String?
+  /// The apps that had volumes on the agent, as its VM's metadata records them. A plan that cannot
+  /// ask Mesos for the volumes names these apps instead.
+  var recordedOwners: [String] = []
 
   /// The time for which the masters are asked in turn, which outlasts a Marathon election.
   private static let timeout = Duration.seconds(45)
@@ -27,8 +30,7 @@ struct LostVolumes {
   func release(
     listedAs entry: AgentsReport.Agent?, warnings: [String] = [], _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
-    let listed = listedVolumes(context)
-    guard entry?.volumes.isEmpty != true || !listed.isEmpty else {
+    guard entry?.volumes.isEmpty != true || !listedVolumes(context).isEmpty else {
       return .changed("marked gone", warnings: warnings)
     }
     // Marathon is about to move an instance that has not ended, and keeps its ID. A call for that
@@ -36,31 +38,55 @@ struct LostVolumes {
     @Sendable func waits(_ instance: ResidentInstance) -> Bool {
       instance.hasEnded || !context.spec.dcos.version.releasesVolumesOfGoneAgents
     }
-    let sent = Locked<Set<ResidentInstance>>([])
-    let left = try await ask(for: Self.timeout, context) { (master) async throws(ForgeError) in
-      let instances = try await context.mesos.residentInstances(via: master)
-      let due = instances.filter {
-        $0.agentID == agentID && listed.isSuperset(of: $0.volumes) && waits($0)
-      }
-      guard !due.isEmpty else { return instances }
-      let losses = due.flatMap(\.volumes).map { Loss.Key(.erase, .volume($0), of: node) }
-      sent.withLock { $0.formUnion(due) }
-      return try await context.gate.incur(losses) { () async throws(ForgeError) in
-        try await context.mesos.residentInstances(afterReleasing: due, via: master)
-      }
-    }
-    guard let left else {
+    guard let (released, left) = try await release(where: waits, context) else {
       return .changed("marked gone", warnings: warnings + [adviceWithoutMarathon(context)])
     }
-    let held = Set(left.flatMap(\.volumes))
-    let forgotten = sent.withLock(\.self).filter { held.isDisjoint(with: $0.volumes) }
-    let released = Set(forgotten.map(\.owner)).sorted()
     // Marathon may never hear that the task of an unreachable agent has ended (MESOS-9545).
     let isHeard = entry != nil || context.spec.dcos.version.endsUnreachableTasks
     let stuck = left.filter { waits($0) || !isHeard }
     return .changed(
       "marked gone" + (released.isEmpty ? "" : "; released \(released.joined(separator: ", "))"),
       warnings: warnings + advice(for: stuck, context))
+  }
+
+  /// Has Marathon release the volumes of an agent that Mesos has forgotten, as it does when a new
+  /// agent registers at the same address. Returns nil if no app was released.
+  func releaseOfForgottenAgent(_ context: StepContext) async throws(ForgeError) -> StepOutcome? {
+    guard !recordedOwners.isEmpty,
+      let (released, left) = try await release(where: { _ in true }, context), !released.isEmpty
+    else { return nil }
+    return .changed(
+      "released \(released.joined(separator: ", "))", warnings: advice(for: left, context))
+  }
+
+  /// Releases the agent's instances that wait, and whose volumes the operator has agreed to lose.
+  /// Returns their apps and all instances that remain, or nil if Marathon does not respond.
+  private func release(
+    where waits: @escaping @Sendable (ResidentInstance) -> Bool, _ context: StepContext
+  ) async throws(ForgeError) -> (released: [String], left: [ResidentInstance])? {
+    let listed = listedVolumes(context)
+    let unlisted = Loss.Key(.erase, .data, of: node)
+    let owners = context.gate.declares(unlisted) ? recordedOwners : []
+    let sent = Locked<Set<ResidentInstance>>([])
+    let left = try await ask(for: Self.timeout, context) { (master) async throws(ForgeError) in
+      let instances = try await context.mesos.residentInstances(via: master)
+      let due = instances.filter {
+        $0.agentID == agentID && waits($0)
+          && (listed.isSuperset(of: $0.volumes) || owners.contains($0.owner))
+      }
+      guard !due.isEmpty else { return instances }
+      let losses = due.flatMap(\.volumes).map {
+        listed.contains($0) ? Loss.Key(.erase, .volume($0), of: node) : unlisted
+      }
+      sent.withLock { $0.formUnion(due) }
+      return try await context.gate.incur(losses) { () async throws(ForgeError) in
+        try await context.mesos.residentInstances(afterReleasing: due, via: master)
+      }
+    }
+    guard let left else { return nil }
+    let held = Set(left.flatMap(\.volumes))
+    let forgotten = sent.withLock(\.self).filter { held.isDisjoint(with: $0.volumes) }
+    return (Set(forgotten.map(\.owner)).sorted(), left)
   }
 
   /// Returns warnings of the apps that will wait for the volumes of an agent not marked gone.

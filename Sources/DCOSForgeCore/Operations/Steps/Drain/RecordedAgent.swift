@@ -32,7 +32,9 @@ struct RecordedAgent {
     -> StepOutcome
   {
     let node = metadata.node
-    let volumes = LostVolumes(node: node, address: metadata.address, agentID: metadata.agentID)
+    let volumes = LostVolumes(
+      node: node, address: metadata.address, agentID: metadata.agentID,
+      recordedOwners: metadata.volumeOwners ?? [])
     let outcome: StepOutcome
     if let id = metadata.agentID {
       switch try await markGone(id, limit.map(context.limited) ?? context) {
@@ -42,7 +44,9 @@ struct RecordedAgent {
           listedAs: entry, warnings: mayLeaveStaleTasks ? [Self.staleTasksWarning] : [], context)
       case .inUse: return .notMarkedGone(node, "a live agent has its ID \(id)")
       case .awaited: outcome = .notMarkedGone(node, "the new Mesos leader still waits for \(id)")
-      case .unknown: outcome = .notMarkedGone(node, "Mesos does not know \(id)")
+      case .unknown:
+        if let released = try await volumes.releaseOfForgottenAgent(context) { return released }
+        outcome = .notMarkedGone(node, "Mesos does not know \(id)")
       }
     } else if metadata.pending.contains(.installation) {
       return .unchanged("not registered with Mesos")

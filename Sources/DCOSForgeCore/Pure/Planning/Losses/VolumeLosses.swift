@@ -78,10 +78,14 @@ struct VolumeLosses {
 
   private func unknownVolumesLoss(_ metadata: VMMetadata) -> [Loss] {
     metadata.mayHaveVolumes && !inventory.replacement.committed.contains(metadata.node)
-      ? [unknownVolumesLoss(on: metadata.node)] : []
+      ? [unknownVolumesLoss(on: metadata.node, owners: metadata.volumeOwners ?? [])] : []
   }
 
-  private func unknownVolumesLoss(on node: NodeName) -> Loss {
+  private func unknownVolumesLoss(on node: NodeName, owners: [String] = []) -> Loss {
+    guard owners.isEmpty else {
+      let apps = owners.joined(separator: ", ")
+      return Loss(.erase, .data, of: node, "any persistent volumes, such as those of \(apps)")
+    }
     let reason =
       observed.listedAgents == nil
       ? "Mesos cannot be asked which" : "Mesos no longer lists the agent, so they cannot be named"
