@@ -47,6 +47,15 @@ import Testing
     #expect(report.records.last?.step.id.kind == .health)
   }
 
+  @Test func startStartsTheOtherVMsBeforeItReportsANodeWithoutAVM() throws {
+    bench.cluster.powerOff(Samples.name("lxzk01"))
+    _ = bench.cluster.applyAccident(.undefined(Samples.name("lxb001")))
+    for _ in 1...2 {
+      expectError(.refused, "has no VM that can be started") { try bench.power(.start) }
+      #expect(try bench.node("lxzk01").isUp)
+    }
+  }
+
   @Test(arguments: [["lxzk01", "lxzk02"], ["lxzk01", "lxzk02", "lxzk03"]])
   func stoppingAMajorityOfMastersWhileAgentsRunRequiresForce(masters: [String]) throws {
     let error = #expect(throws: ForgeError.self) { try bench.power(.stop, masters) }

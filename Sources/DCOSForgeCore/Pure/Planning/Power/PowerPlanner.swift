@@ -19,9 +19,19 @@ struct PowerPlanner {
     let all = vms
     let mode = request.force ? StopMode.forced : .graceful
     let unlocated = observed.unlocatedNodes(of: spec).map(\.name)
-    let names = Set(nodes).subtracting(unlocated)
+    var names = Set(nodes).subtracting(unlocated)
     var selected = all.filter { names.contains($0.node.name) }
     guard action != .stop else { return powerPlan(stopSteps(selected, mode), of: names) }
+
+    // A node that has no VM to start does not keep the other VMs off. The run ends with its error.
+    let absent = selected.filter { missingVMReason($0) != nil && stateRefusal($0) == nil }
+    let others = selected.filter { !absent.map(\.node.name).contains($0.node.name) }
+    var skipped: ForgeError?
+    if action == .start, others.contains(where: { $0.transition != .keep }) {
+      skipped = absent.first.flatMap(startRefusal)
+      selected = others
+      names = Set(others.map(\.node.name))
+    }
 
     let refusals =
       selected.compactMap(startRefusal)
@@ -57,7 +67,9 @@ struct PowerPlanner {
       let excluded = unselectedAgents(names).union(offline.map(\.node.name))
       steps.append(step.health(requiring: steps, excluding: excluded))
     }
-    return powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
+    var plan = powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
+    plan.skipped = plan.skipped ?? skipped
+    return plan
   }
 
   /// Returns a plan that starts every stopped VM that it can, and waits only for SSH logins.
@@ -132,42 +144,48 @@ struct PowerPlanner {
   }
 
   private func startRefusal(_ nodeState: NodeState) -> ForgeError? {
+    if let refusal = stateRefusal(nodeState) { return refusal }
+    let name = nodeState.node.name
+    if let reason = missingVMReason(nodeState) {
+      return ForgeError(
+        .refused, "has no VM that can be started", on: name.description,
+        observed: reason,
+        next: [.run("up", to: "create it")]
+          + (nodeState.vm?.metadata.isPendingReplacement == true
+            ? [.run("status", to: "see how to undo the wipe")] : []))
+    }
+    guard let vm = nodeState.vm else { return nil }
+    let starts = request.command == .restart || nodeState.transition != .keep
+    // Missing disks are checked here only for a stopped VM. For a running VM, the plan's `lastCopy`
+    // safety check covers them.
+    return (vm.record.state.isOn ? nil : MissingDiskReview(nodeState, inventory).error)
+      ?? (starts
+        ? UsageRefusals(inventory: inventory).usageRefusal(starting: vm)
+        : inventory.networkUsage.duplicateRefusal(name))
+  }
+
+  /// Returns a refusal if starting the node could lose cluster state or run its VM twice.
+  private func stateRefusal(_ nodeState: NodeState) -> ForgeError? {
     let node = nodeState.node
     if node.role == .master, nodeState.vm == nil || !nodeState.storage.missing.isEmpty,
       let refusal = lostMajorityRefusal
     {
       return refusal
     }
-    let why: String
-    if let vm = nodeState.vm {
-      if !vm.record.state.isOn, nodeState.respondsWithoutVM {
-        return observed.hostError(
-          "answers although its VM is off: it may have migrated", on: ["\(node.name)"])
-      }
-      if let refusal = vm.metadata.restoreRefusal ?? absence.unrecordedWipeRefusal(nodeState) {
-        return refusal
-      }
-      let isWiped =
-        vm.metadata.generation < blueprint.generation(node)
-        || vm.metadata.pending.contains(.reimage)
-      guard let reason = isWiped ? "a wipe was interrupted" : vm.record.disposableDiskReason else {
-        let starts = request.command == .restart || nodeState.transition != .keep
-        // Missing disks are checked here only for a stopped VM. For a running VM, the plan's
-        // `lastCopy` safety check covers them.
-        return (vm.record.state.isOn ? nil : MissingDiskReview(nodeState, inventory).error)
-          ?? (starts
-            ? UsageRefusals(inventory: inventory).usageRefusal(starting: vm)
-            : inventory.networkUsage.duplicateRefusal(node.name))
-      }
-      why = reason
-    } else {
-      why = "VM does not exist"
+    guard let vm = nodeState.vm else { return nil }
+    if !vm.record.state.isOn, nodeState.respondsWithoutVM {
+      return observed.hostError(
+        "answers although its VM is off: it may have migrated", on: ["\(node.name)"])
     }
-    return ForgeError(
-      .refused, "has no VM that can be started", on: node.name.description, observed: why,
-      next: [.run("up", to: "create it")]
-        + (nodeState.vm?.metadata.isPendingReplacement == true
-          ? [.run("status", to: "see how to undo the wipe")] : []))
+    return vm.metadata.restoreRefusal ?? absence.unrecordedWipeRefusal(nodeState)
+  }
+
+  private func missingVMReason(_ nodeState: NodeState) -> String? {
+    guard let vm = nodeState.vm else { return "VM does not exist" }
+    let isWiped =
+      vm.metadata.generation < blueprint.generation(nodeState.node)
+      || vm.metadata.pending.contains(.reimage)
+    return isWiped ? "a wipe was interrupted" : vm.record.disposableDiskReason
   }
 
   private var starts: StartPlanner { StartPlanner(blueprint: blueprint, step: step) }
