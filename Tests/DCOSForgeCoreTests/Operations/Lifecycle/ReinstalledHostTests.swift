@@ -76,6 +76,17 @@ import Testing
     try expectUpRestoresCluster(bench)
   }
 
+  @Test func planReportsAMissingPoolBeforeItAdvisesAWipeForANewDataDisk() throws {
+    var bench = Bench(seed: 2)
+    try bench.up()
+    var disk = DataDisk(mount: "/var/lib/mesos", size: .gibibytes(1))
+    disk.pool = "ssd"
+    bench.spec.nodes[4].size.dataDisks = [disk]
+    let first = try #require(try bench.plan().refusals.first)
+    #expect(first.subject == "pool ssd")
+    #expect(first.next.contains { $0.line.contains("pool-start ssd --build") })
+  }
+
   @Test func planRefusesANodeWhoseDiskBacksAQcow2OverlayInThePoolDirectory() throws {
     let bench = try reinstalled()
     let disk = Self.identity.volumes(of: Samples.name("lxb001"), generation: 1).disk

@@ -206,23 +206,30 @@ struct HostChecks {
       let pool = identity.pool(on: hypervisor, pools: found.pools, domains: found.domains)
       check.refusals += [pool.refusal(over: found.foreignFiles)].compactMap(\.self)
     }
+    check.refusals += dataPoolRefusals(nodes, on: hypervisor.name)
+    return check
+  }
+
+  /// Returns a refusal for each pool that the nodes' data disks name, and that cannot hold them.
+  func dataPoolRefusals(_ nodes: [NodeSpec], on host: String) -> [ForgeError] {
+    guard let found = inventory.hypervisors[host],
+      let hypervisor = spec.hypervisors.first(where: { $0.name == host })
+    else { return [] }
     let rename = Remedy.edit("name a persistent, active directory pool in data_disks")
     let others = Set(nodes.flatMap(\.size.dataDisks).compactMap(\.pool))
-    for name in others.subtracting([identity.poolName]).sorted() {
+    return others.subtracting([blueprint.identity.poolName]).sorted().compactMap { name in
       let pool = found.pools.first { $0.name == name }
       let holdsFiles = pool?.path.map { $0.hasPrefix("/") && !$0.hasPrefix("/dev") } ?? false
-      guard pool?.isActive != true || !holdsFiles else { continue }
-      check.refusals.append(
-        ForgeError(
-          .refused, "cannot hold data disks", on: "pool \(name)",
-          observed: pool.map {
-            $0.isActive ? "it is not a directory" : "it is inactive or transient"
-          }
-            ?? "\(found.host.name) has no such pool",
-          next: pool?.isActive == true
-            ? [rename] : activationRemedies(of: name, pool, on: hypervisor) + [rename]))
+      guard pool?.isActive != true || !holdsFiles else { return nil }
+      return ForgeError(
+        .refused, "cannot hold data disks", on: "pool \(name)",
+        observed: pool.map {
+          $0.isActive ? "it is not a directory" : "it is inactive or transient"
+        }
+          ?? "\(found.host.name) has no such pool",
+        next: pool?.isActive == true
+          ? [rename] : activationRemedies(of: name, pool, on: hypervisor) + [rename])
     }
-    return check
   }
 
   /// Adds a warning or a refusal to `check` if the pool is not in `hypervisor.pool_path`. A pool
@@ -257,12 +264,15 @@ struct HostChecks {
     -> [Remedy]
   {
     guard pool == nil else { return host.remedies(startingPool: name) }
+    let define: ArgumentList = ["pool-define-as", name, "dir", "--target", "DIRECTORY"]
+    let autostart: ArgumentList = ["pool-autostart", name]
     return [
       .external(
-        .startPool, "define it over the DIRECTORY of its disks",
-        command: host.virsh(
-          ["pool-define-as", name, "dir", "--target", "DIRECTORY"], ["pool-start", name],
-          ["pool-autostart", name]))
+        .startPool, "if it has disks already, define it over their DIRECTORY",
+        command: host.virsh(define, ["pool-start", name], autostart)),
+      .external(
+        .startPool, "if it is new, create it in a DIRECTORY",
+        command: host.virsh(define, ["pool-start", name, "--build"], autostart)),
     ]
   }
 

@@ -96,6 +96,10 @@ struct MachineRefusals {
       if changes.contains(where: { $0.need == .keys }), let metadata = nodeState.vm?.metadata {
         return inventory.ownership.error(for: metadata).asRefusal
       }
+      // A wipe would be refused for the same pool, so it is not advised yet.
+      let pools = HostChecks(inventory: inventory)
+        .dataPoolRefusals([nodeState.node], on: inventory.placement[nodeState.node.name])
+      if let refusal = pools.first { return refusal }
       let need = changes.map(\.need).max() ?? .restart
       return ForgeError(
         .refused, "the VM no longer matches the cluster file", on: name,
