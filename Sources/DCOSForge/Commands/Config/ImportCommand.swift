@@ -115,13 +115,12 @@ struct ImportCommand: AsyncParsableCommand {
     } else {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     }
-    let next = AdvisedCommand.dcosforge(cluster.active.record.inputs.isEmpty ? "status" : "adopt")
     Console.standard.printNote(
       (text.warnings.map { "warning: \($0)" } + [
         changed.isEmpty ? "No file has changed." : "Wrote \(changed.joined(separator: ", ")).",
         "\(paths[0]) holds the configuration's secrets and has mode 0600.",
       ] + Self.recoveryNote(cluster, spec) + [
-        "Nothing was changed on the nodes. Next: \(next)"
+        "Nothing was changed on the nodes. Next: \(cluster.nextCommand)"
       ]).joined(separator: "\n"))
   }
 

@@ -399,6 +399,17 @@ import Testing
     ) { canEdit ? readClusterFile(String(decoding: $0, as: UTF8.self)).cluster : nil }
   }
 
+  @Test func importDoesNotAdviseAdoptingAClusterThatDcosforgeCreated() throws {
+    cluster.change { world in
+      for disk in world.machines.keys { world.machines[disk]?.hasRecord = true }
+    }
+    #expect(try imported().nextCommand == .dcosforge("status"))
+    cluster.change { world in
+      for disk in world.machines.keys { world.machines[disk]?.claim = "adopted" }
+    }
+    #expect(try imported().nextCommand == .dcosforge("adopt"))
+  }
+
   @Test func changesThatAnImportCouldNotWriteAreAppliedByTheNextImport() throws {
     let first = try imported()
     var active = first.active

@@ -18,6 +18,13 @@ package struct ImportedCluster: Sendable {
   package var warnings: [String]
   /// Whether the original bootstrap node still serves the configuration that the masters run.
   package var isServed = true
+  /// Whether dcosforge created the masters, in which case `adopt` refuses the cluster.
+  var isCreated = false
+
+  /// The command to advise after the import. On an adopted cluster, `adopt` updates the records.
+  package var nextCommand: AdvisedCommand {
+    .dcosforge(active.record.inputs.isEmpty || isCreated ? "status" : "adopt")
+  }
 
   /// Returns the parameters and genconf files, one per line, as the baseline for a later import.
   /// Check programs that could not be downloaded are omitted.
@@ -223,7 +230,7 @@ package struct Import: Sendable {
     return ImportedCluster(
       file: file, genconf: genconf, active: own.active,
       unreachable: Dictionary(uniqueKeysWithValues: errors), warnings: warnings + file.omissions,
-      isServed: isServed)
+      isServed: isServed, isCreated: own.about.hasRecord && own.about.claim.isEmpty)
   }
 
   private func isServed(at url: String, to master: Candidate) async -> Bool {

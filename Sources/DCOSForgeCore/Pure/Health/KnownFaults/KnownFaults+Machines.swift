@@ -26,8 +26,8 @@ extension KnownFaults {
     KnownFault(
       "machine-gone", "the node's VM does not exist",
       cause: "the libvirt domain was undefined or never created",
-      fix: "\(dcosforge: "repair --auto") recreates the VM: with its old disk if that is "
-        + "still in the pool, otherwise with an empty one; a new cluster needs \(dcosforge: "up")",
+      fix: "\(dcosforge: "repair --auto") recreates the VM: with its old disk, unless that is lost "
+        + "or a wipe has begun to replace it; a new cluster needs \(dcosforge: "up")",
       command: .dcosforge("plan"), next: [.repair],
       source: "libvirt: virDomainUndefine"),
     KnownFault(
