@@ -152,6 +152,15 @@ import Testing
     #expect(report.plan.needsConfirmation)
   }
 
+  @Test func resizeKeepsADiskThatWasAttachedWithVirsh() throws {
+    var bench = try running(8)
+    _ = bench.cluster.applyAccident(.attachedDisk(Self.agent))
+    bench.spec.nodes[2].size.memory = .gibibytes(9)
+    #expect(try bench.up().status == .success && bench.metadata("lxb001").parts[.memory] == "9GiB")
+    let domain = bench.cluster.state.domains.named("\(bench.spec.name)-lxb001")
+    #expect(domain?.record.extraDevices == ["/srv/by-hand.qcow2"])
+  }
+
   @Test func resizeLeavesTheSecondAgentRunningUntilTheFirstRegistersAgain() throws {
     var bench = try running(8)
     for index in 2...3 { bench.spec.nodes[index].size.memory = .gibibytes(9) }

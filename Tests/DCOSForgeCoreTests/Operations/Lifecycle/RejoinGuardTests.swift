@@ -166,6 +166,7 @@ import Testing
     for master in masters.dropFirst() { bench.cluster.plant(.replicaLost(master)) }
     let report = try bench.up()
     #expect(report.status == .refused && report.losses.isEmpty)
+    expectError(.refused, "replicated log without a majority") { try bench.wipe(["lxzk01"]) }
   }
 
   @Test func masterWhoseFirstInstallFailedCanBeWipedBeforeMesosHasFormedItsReplicatedLog() throws {

@@ -152,6 +152,19 @@ import Testing
     #expect(report.plan.warnings.contains { $0.contains("was marked gone") })
   }
 
+  /// Disks that outlived their domain after a kill would pass for those of an undefined VM.
+  @Test func undoErasesTheNewDisksBeforeItUndefinesTheirDomain() throws {
+    bench.kill(.rejoin("lxb002"), after: .prerequisites)
+    let disk = try bench.node("lxb002").disk.fileName
+    let earlier = bench.cluster.state.trace.count
+    try bench.undoWipe(["lxb002"]).check()
+    let verbs = bench.cluster.state.trace.dropFirst(earlier).compactMap { event -> String? in
+      guard case .hypervisor(let verb, let object) = event.kind else { return nil }
+      return verb == "undefine-domain" || object.hasSuffix(disk) ? verb : nil
+    }
+    #expect(verbs == ["delete-volume", "undefine-domain"])
+  }
+
   @Test func halfInstalledAgentReturnsToItsKeptDiskWithForce() throws {
     startApp("db", on: "lxb002")
     let disk = try bench.node("lxb002").disk
