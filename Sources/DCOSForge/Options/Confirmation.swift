@@ -21,11 +21,12 @@ struct Confirmation: ParsableArguments {
     let answer = Console.standard.isInteractive ? await Console.standard.readAnswer() : nil
     let isConfirmedByYes = acceptingYes && answer == "yes"
     guard answer == spec.name || isConfirmedByYes else {
+      let answering =
+        Console.standard.isInteractive
+        ? "type \(acceptingYes ? "yes" : "the cluster's name")" : "answer at a terminal"
       throw ForgeError(
         .refused, "not confirmed, nothing was changed", on: spec.name,
-        next: [
-          .retry("type \(acceptingYes ? "yes" : "the cluster's name"), or confirm", with: "--yes")
-        ],
+        next: [.retry("\(answering), or confirm", with: "--yes")],
         disposition: .final)
     }
   }

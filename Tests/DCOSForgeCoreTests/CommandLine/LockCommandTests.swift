@@ -57,6 +57,7 @@ import Testing
       #expect(asked.status == .exited(8), "\(asked)")
       #expect(asked.standardError.contains("network north"))
       #expect(asked.standardError.contains("not confirmed, nothing was changed"))
+      #expect(asked.standardError.contains("answer at a terminal"))
       let result = try await tool.run("destroy", "--yes", "--state-dir", "s")
       #expect(result.status == .exited(0), "\(result)")
     }
