@@ -10,14 +10,15 @@ extension Session {
   func reportingWipes<Value>(
     around command: Command, _ body: (Session) async throws -> Value
   ) async throws -> Value {
-    // The plan of a `wipe` says which unfinished wipes it leaves alone.
-    let shown = command == .wipe ? [] : await readWipes()?.wipes ?? []
+    // These commands finish wipes, so they warn only of those that they have left.
+    let finishesWipes = command == .wipe || command == .disks
+    let shown = finishesWipes ? [] : await readWipes()?.wipes ?? []
     warn(of: shown)
     func finish() async {
       guard let keys = try? current.keys else { return }
       try? stateDirectory.writeKnownHosts(of: spec, keys: keys)
       let hasReplaced = self.keys.hosts.contains { keys.hosts[$0]?.generation != $1.generation }
-      guard !shown.isEmpty || command == .wipe || hasReplaced else { return }
+      guard !shown.isEmpty || finishesWipes || hasReplaced else { return }
       warn(of: await readWipes()?.wipes.filter { !shown.contains($0) } ?? [])
     }
     do {
