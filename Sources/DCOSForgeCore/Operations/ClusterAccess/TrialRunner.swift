@@ -81,11 +81,13 @@ package struct TrialRunner: Sendable {
   }
 
   private mutating func read(_ list: inout AgentsReport, awaiting agents: [NodeSpec]) async {
-    let addresses = Set(agents.map(\.address.description))
     await Self.poll(context, for: Self.leaderTimeout) {
       if let read = try? await mesos.agents(via: mesos.master(inRound: round)) { list = read }
       if list.agents == nil { round += 1 }
-      return list.agents != nil && addresses.isDisjoint(with: list.awaited)
+      // The leader may also await an earlier agent at the address of a registered one.
+      let missing = agents.filter { list.agents(at: $0.address).isEmpty }
+      return list.agents != nil
+        && Set(list.awaited).isDisjoint(with: missing.map(\.address.description))
     }
     if list.agents == nil { blockingReason = "cannot list the agents: \(list.source)".printable }
   }

@@ -19,6 +19,7 @@ package struct StepRunner: Sendable {
   private let commit: PendingCommit
   private let rebuild: Locked<Restoration>
   private let agentGuard = Locked(SharedPoll())
+  private let postponedAgents = Locked<[VMMetadata]>([])
   private let readyBuilders = Locked<Set<NodeName>>([])
   private let verdict = Locked<ClusterHealth?>(nil)
   private let installer: StepOutput<SHA256Sum>
@@ -64,8 +65,7 @@ package struct StepRunner: Sendable {
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
       mesos: mesos, machines: machines, gate: gate, commit: commit, rebuild: rebuild,
-      agentGuard: agentGuard,
-      verdict: verdict)
+      agentGuard: agentGuard, postponedAgents: postponedAgents, verdict: verdict)
     do throws(ForgeError) {
       // A wipe is committed in the `remove` step, or here if the node has no VM to remove.
       if [.layerBuilder, .preparedLayer, .machine, .markGone].contains(id.kind), let node = id.node

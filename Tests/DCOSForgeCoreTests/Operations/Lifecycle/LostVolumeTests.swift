@@ -83,6 +83,47 @@ import Testing
     #expect(report.status == .success && step.ended - step.started < .seconds(30))
   }
 
+  /// Returns a cluster whose Mesos leader was elected after lxb001 lost its power.
+  private func awaitingAgent(_ version: DCOSVersion) throws -> Bench {
+    let bench = try running(version)
+    bench.cluster.powerOff(agent)
+    try bench.idle(seconds: 5)
+    bench.cluster.change { $0.ensemble.mesosElected = $0.now }
+    try bench.idle(seconds: 30)
+    return bench
+  }
+
+  @Test(arguments: versions)
+  func wipeDoesNotWaitForAStoppedAgentThatANewLeaderAwaits(_ version: DCOSVersion) throws {
+    let bench = try awaitingAgent(version)
+    let report = try bench.wipe(["lxb001"])
+    #expect(report.status == .success)
+    for record in report.records where [.markGone, .trial].contains(record.step.id.kind) {
+      #expect(record.ended - record.started < .seconds(30), "\(record.step.id)")
+    }
+    let db = try app("db", bench)
+    #expect(db.volume != "db#data#1" || warnings(report).contains { $0.contains(command) })
+  }
+
+  @Test func upDoesNotWaitToRetireAStoppedAgentThatANewLeaderAwaits() throws {
+    var bench = try awaitingAgent(DCOSVersion(2, 0, 6))
+    bench.spec.nodes.removeAll { $0.name == agent }
+    let step = try #require(try bench.up().records.first { $0.step.id.kind == .retire })
+    #expect(step.failure == nil && step.ended - step.started < .seconds(30))
+  }
+
+  /// An undo would bring such an agent back, and Marathon would destroy a volume it had released.
+  @Test func volumeOfAnAgentThatIsNotGoneIsNotReleasedWhileItsDiskIsKept() throws {
+    let bench = try running()
+    let (id, address) = (try app("db", bench).agentID, try app("db", bench).host)
+    bench.cluster.change {
+      $0.ensemble.registered.removeAll { $0 == address }
+      $0.ensemble.admitted[id] = nil
+    }
+    bench.kill(.rejoin("lxb001"), after: .join)
+    #expect(try app("db", bench).volume == "db#data#1")
+  }
+
   @Test func appThatADrainHadStoppedRunsAgainAfterItsAgentIsWiped() throws {
     let bench = try running(DCOSVersion(2, 0, 6))
     let (id, master) = (try app("db", bench).agentID, try bench.node("lxzk01"))

@@ -102,8 +102,13 @@ import Testing
       #expect(throws: Simulation.Failure.self) {
         try bench.undoWipe(["lxb001"], killAtChanges: point)
       }
-      if try !bench.keptData().wipes.isEmpty {
-        try bench.undoWipe(["lxb001"]).check()
+      do {
+        if try !bench.keptData().wipes.isEmpty { try bench.undoWipe(["lxb001"]).check() }
+      } catch let error as ForgeError where error.summary.contains("may erase the volumes") {
+        // The new VM is off, so its agent cannot say that it has no persistent volumes.
+        let canStart = error.next.first?.line.hasSuffix("start") == true
+        if canStart { try bench.power(.start).check() }
+        try bench.run(.undoWipe([Samples.name("lxb001")]), force: !canStart).check()
       }
       try bench.up().check()
       #expect(try bench.node("lxb001").disk == disk, "killed at \(point - start)")

@@ -16,6 +16,9 @@ struct AgentTransition {
   var alternative = ""
   /// Whether a drain is recorded in the VM's metadata, so that a later run reactivates the agent.
   var recordsDrain = false
+  /// Whether the agent's VM is running. A new leader also awaits an agent that is off, for ten
+  /// minutes, but waiting with it would be in vain.
+  var canReregister = true
 
   enum Action {
     case finish
@@ -77,7 +80,6 @@ struct AgentTransition {
     var blocker = Blocker.noLeader("no Mesos master has responded")
     var hasResponse = false
     var isDeactivated = false
-    var hasMarkedGone = false
     func timeout() -> ForgeError {
       ForgeError(
         .timeout, "\(failure) within \(context.limits.join.brief)", on: agent.description,
@@ -92,9 +94,7 @@ struct AgentTransition {
     func action(on list: AgentsReport, from master: NodeSpec) async -> Action {
       let listed = list.agents(at: address).first
       isDeactivated = listed?.isDeactivated ?? isDeactivated
-      // After this agent is marked gone, an agent that the leader awaits at the same address is an
-      // earlier installation, and is not waited for.
-      if listed == nil, !hasMarkedGone, list.awaited.contains(address.description) {
+      if listed == nil, canReregister, list.awaited.contains(address.description) {
         return .wait(.unregistered(agent))
       }
       guard listed?.drain == .draining else { return await decide(listed) }
@@ -138,7 +138,6 @@ struct AgentTransition {
             _ = try await context.mesos.send(call, via: master)
           }
           if case .drain = call { isDeactivated = true }
-          if case .markGone = call { hasMarkedGone = true }
           blocker = Blocker(
             status: "waiting for the Mesos leader \(list.source) to update the agent's state",
             advice: "increase limits.join")

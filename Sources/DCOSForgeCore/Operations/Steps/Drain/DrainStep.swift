@@ -53,6 +53,7 @@ struct DrainStep: Step {
   /// performs the action from `decide`. An error suggests `wipe` with `options` to skip the drain.
   func runTransition(
     _ address: IPv4Address, _ context: StepContext, skippedBy options: ArgumentList = "--force",
+    isRunning: Bool = true,
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action
   ) async throws(ForgeError) {
     let options = context.blueprint.request.undoing.contains(agent) ? "--undo --force" : options
@@ -62,7 +63,7 @@ struct DrainStep: Step {
       : "Mesos drops an agent within minutes once its VM is powered off"
     let transition = AgentTransition(
       agent: agent, address: address, failure: "drain did not complete", alternative: alternative,
-      recordsDrain: true)
+      recordsDrain: true, canReregister: isRunning)
     try await transition.run(
       context,
       list: { (master, since) async throws(ForgeError) in

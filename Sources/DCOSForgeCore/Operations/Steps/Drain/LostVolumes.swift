@@ -49,14 +49,18 @@ struct LostVolumes {
       warnings: warnings + advice(for: stuck, context))
   }
 
-  /// Has Marathon release the volumes of an agent that Mesos has forgotten, as it does when a new
-  /// agent registers at the same address. Returns nil if no app was released.
-  func releaseOfForgottenAgent(_ context: StepContext) async throws(ForgeError) -> StepOutcome? {
-    guard !recordedOwners.isEmpty,
-      let (released, left) = try await release(where: { _ in true }, context), !released.isEmpty
-    else { return nil }
-    return .changed(
-      "released \(released.joined(separator: ", "))", warnings: advice(for: left, context))
+  /// Has Marathon release the volumes of an agent that cannot be marked gone, and whose disks are
+  /// about to be erased. `warnings` explain why it is not gone.
+  func release(notGone warnings: [String], _ context: StepContext) async throws(ForgeError)
+    -> StepOutcome
+  {
+    guard let (released, left) = try await release(where: { _ in true }, context) else {
+      return .unchanged("not marked gone", warnings: warnings + [adviceWithoutMarathon(context)])
+    }
+    let warnings = warnings + advice(for: left, context)
+    return released.isEmpty
+      ? .unchanged("not marked gone", warnings: warnings)
+      : .changed("released \(released.joined(separator: ", "))", warnings: warnings)
   }
 
   /// Releases the agent's instances that wait, and whose volumes the operator has agreed to lose.

@@ -9,6 +9,8 @@ import ForgePlanning
 struct MarkGoneStep: Step {
   let node: NodeName
   let agents: [FormerAgent]
+  /// Whether the disks are erased right after this, and not in the step `erase-disks`.
+  var erasesNow = false
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     for agent in agents where agent.metadata.isPendingReplacement {
@@ -19,7 +21,9 @@ struct MarkGoneStep: Step {
       outcomes.append(try await markGone(agent.metadata, context))
     }
     let others = agents.filter { !$0.ownsAddress }.map(\.metadata)
-    if !others.isEmpty { outcomes.append(try await RecordedAgent.markGone(others, context)) }
+    if !others.isEmpty {
+      outcomes.append(try await RecordedAgent.markGone(others, erasingNow: erasesNow, context))
+    }
     guard outcomes.count != 1 else { return outcomes[0] }
     let warnings = outcomes.flatMap(\.warnings)
     let isChanged = outcomes.contains { if case .changed = $0 { true } else { false } }
@@ -48,7 +52,8 @@ struct MarkGoneStep: Step {
   ) async throws(ForgeError) -> StepOutcome {
     var entry: AgentsReport.Agent?
     func run(_ context: StepContext) async throws(ForgeError) {
-      try await DrainStep(agent: node).runTransition(metadata.address, context) { listed in
+      try await DrainStep(agent: node).runTransition(metadata.address, context, isRunning: false) {
+        listed in
         guard let listed else { return .finish }
         entry = listed
         return .send(.markGone(agent: listed.id))
@@ -60,7 +65,9 @@ struct MarkGoneStep: Step {
       // Marking an agent gone cannot be taken back, so finish it despite the interruption.
       try await run(context.ignoringStop)
     }
-    guard let entry else { return try await RecordedAgent(metadata: metadata).markGone(context) }
+    guard let entry else {
+      return try await RecordedAgent(metadata: metadata, isErasedNow: erasesNow).markGone(context)
+    }
     return try await LostVolumes(node: node, address: metadata.address, agentID: entry.id)
       .release(listedAs: entry, context)
   }

@@ -4,12 +4,15 @@ import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
+import ForgeSupport
 
 /// An agent identified by the Mesos ID in its VM's metadata, because Mesos may have stopped listing
 /// its address. `MARK_AGENT_GONE` accepts an agent that is unreachable or already gone (Apache
 /// Mesos `src/master/http.cpp`, `_markAgentGone`).
 struct RecordedAgent {
   let metadata: VMMetadata
+  /// Whether the agent's disks are erased right after this, and not in the step `erase-disks`.
+  let isErasedNow: Bool
 
   /// The timeout for marking one agent gone before its kept disks are erased.
   private static let keptDiskTimeout = Duration.seconds(30)
@@ -35,26 +38,30 @@ struct RecordedAgent {
     let volumes = LostVolumes(
       node: node, address: metadata.address, agentID: metadata.agentID,
       recordedOwners: metadata.volumeOwners ?? [])
-    let outcome: StepOutcome
-    if let id = metadata.agentID {
-      switch try await markGone(id, limit.map(context.limited) ?? context) {
-      case .gone(let entry):
-        let mayLeaveStaleTasks = entry == nil && !context.spec.dcos.version.endsUnreachableTasks
-        return try await volumes.release(
-          listedAs: entry, warnings: mayLeaveStaleTasks ? [Self.staleTasksWarning] : [], context)
-      case .inUse: return .notMarkedGone(node, "a live agent has its ID \(id)")
-      case .awaited: outcome = .notMarkedGone(node, "the new Mesos leader still waits for \(id)")
-      case .unknown:
-        if let released = try await volumes.releaseOfForgottenAgent(context) { return released }
-        outcome = .notMarkedGone(node, "Mesos does not know \(id)")
-      }
-    } else if metadata.pending.contains(.installation) {
-      return .unchanged("not registered with Mesos")
-    } else {
-      outcome = .notMarkedGone(node)
+    guard let id = metadata.agentID else {
+      if metadata.pending.contains(.installation) { return .unchanged("not registered with Mesos") }
+      let warnings = StepOutcome.notMarkedGone(node).warnings
+      return .unchanged("not marked gone", warnings: warnings + (try await volumes.advice(context)))
     }
-    return .unchanged(
-      "not marked gone", warnings: outcome.warnings + (try await volumes.advice(context)))
+    let reason: String
+    switch try await markGone(id, limit.map(context.limited) ?? context) {
+    case .gone(let entry):
+      let mayLeaveStaleTasks = entry == nil && !context.spec.dcos.version.endsUnreachableTasks
+      return try await volumes.release(
+        listedAs: entry, warnings: mayLeaveStaleTasks ? [Self.staleTasksWarning] : [], context)
+    case .inUse: return .notMarkedGone(node, "a live agent has its ID \(id)")
+    case .awaited: reason = "the new Mesos leader still waits for \(id)"
+    case .unknown: reason = "Mesos does not know \(id)"
+    }
+    // An undo could still bring the agent back, and Marathon would destroy a released volume.
+    guard isErasedNow else {
+      context.postponedAgents.withLock { $0.append(metadata) }
+      return .unchanged("postponed until its disks are erased: \(reason)")
+    }
+    let warning =
+      "\(node) is not marked gone: \(reason); if its tasks stay unreachable, "
+      + "run `dcos node decommission` with that ID"
+    return try await volumes.release(notGone: [warning], context)
   }
 
   private func markGone(_ id: String, _ context: StepContext) async throws(ForgeError) -> Answer {
@@ -85,13 +92,14 @@ struct RecordedAgent {
 
   /// Marks the agents of kept disks gone. A failure only warns, so the disks can still be erased.
   static func markGone(
-    _ vmMetadata: [VMMetadata], _ context: StepContext
+    _ vmMetadata: [VMMetadata], erasingNow: Bool = true, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
     var isChanged = false
     var warnings: [String] = []
     for (index, metadata) in vmMetadata.enumerated() {
       do throws(ForgeError) {
-        let outcome = try await Self(metadata: metadata).markGone(within: keptDiskTimeout, context)
+        let outcome = try await Self(metadata: metadata, isErasedNow: erasingNow)
+          .markGone(within: keptDiskTimeout, context)
         if case .changed = outcome { isChanged = true }
         warnings += outcome.warnings
       } catch {

@@ -22,7 +22,9 @@ struct RetireStep: Step {
     if node.role.isAgent { try await recordAgent(node, context) }
     if node.role.isAgent, context.spec.dcos.version.drainsAgents {
       let limited = context.limited(to: context.limits.join)
-      try await DrainStep(agent: agent).runTransition(node.address, limited) { listed in
+      try await DrainStep(agent: agent).runTransition(
+        node.address, limited, isRunning: vm.record.state == .running
+      ) { listed in
         guard let listed, listed.canDrain, listed.drain == nil, listed.isActive else {
           return .finish
         }

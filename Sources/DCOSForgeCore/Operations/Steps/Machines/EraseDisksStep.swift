@@ -13,8 +13,12 @@ struct EraseDisksStep: Step {
     for master in masters {
       _ = try await QuorumGuardStep(master: master).run(context.limited(to: context.limits.boot))
     }
+    let agents = context.postponedAgents.withLock(\.self)
+    var warnings = try await RecordedAgent.markGone(
+      agents, context.limited(to: context.limits.boot)
+    ).warnings
     try await context.machines.erase(disks, of: nil)
-    let warnings = try await LostVolumes.advice(afterErasing: disks, context)
+    warnings += try await LostVolumes.advice(afterErasing: disks, context)
     return .changed("erased \(disks.count.of("disk"))", warnings: warnings)
   }
 }

@@ -27,9 +27,10 @@ struct RemoveStep: Step {
     }
     try await context.commit.takeHold(of: node.name, context)
     var warnings: [String] = []
-    if !formerAgents.isEmpty {
-      warnings = try await MarkGoneStep(node: node.name, agents: formerAgents).run(context).warnings
-    }
+    let markGone = MarkGoneStep(node: node.name, agents: formerAgents, erasesNow: true)
+    // An undo erases first, so that a kill leaves no startable VM whose agent Mesos refuses.
+    let isUndo = context.blueprint.request.undoing.contains(node.name)
+    if !formerAgents.isEmpty, !isUndo { warnings = try await markGone.run(context).warnings }
     if !disks.isEmpty, formerAgents.isEmpty {
       warnings = try await LostVolumes.advice(afterErasing: disks, context)
     }
@@ -44,6 +45,7 @@ struct RemoveStep: Step {
       return .changed("domain \(vm.record.name); its disks are kept")
     }
     try await machines.erase(disks, of: vm)
+    if !formerAgents.isEmpty, isUndo { warnings = try await markGone.run(context).warnings }
     try await context.gate.undefine(vm.record)
     return .changed("domain \(vm.record.name), \(disks.count.of("disk"))", warnings: warnings)
   }

@@ -106,11 +106,12 @@ struct UndoReview {
     let volumes = erasedVolumes(of: vm, returningTo: disk)
     guard !volumes.isEmpty else { return nil }
     let isKnown = observed.agents[node] != nil
+    let canStart = vm.record.state != .running && inventory.storage(of: vm).missing.isEmpty
     return refused(
       "undoing its wipe \(isKnown ? "would" : "may") erase the volumes of its present VM",
       isKnown
         ? volumes.map(\.detail).joined(separator: "\n") : "its agent cannot be asked for them",
-      first: vm.record.state == .running ? [] : [.run("start", to: "start the VMs first")],
+      first: canStart ? [.run("start", to: "start the VMs first")] : [],
       force: "to return to them anyway, save the volumes with \(dcosforge: "cp") and add --force")
   }
 
