@@ -169,6 +169,14 @@ import Testing
     expectError(.refused, "replicated log without a majority") { try bench.wipe(["lxzk01"]) }
   }
 
+  @Test func wipeOfASecondMasterAdvisesUpWhileTheFirstOnlyLacksDCOS() throws {
+    let bench = try Bench.installed(Samples.spec)
+    try bench.wipe(["lxzk01"], rejoins: false).check()
+    let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk02"]) }
+    #expect(error?.summary.contains("without a majority") == true)
+    #expect(error?.next.first?.command == .dcosforge("up"))
+  }
+
   @Test func masterWhoseFirstInstallFailedCanBeWipedBeforeMesosHasFormedItsReplicatedLog() throws {
     let bench = amongExistingMachines([.installBreaks(masters[0])])
     #expect(try bench.up().status != .success)

@@ -307,9 +307,13 @@ package struct QuorumGuard: Sendable {
   }
 
   private var recovery: [Remedy] {
-    (blockedPaths.isEmpty ? [] : Self.openPorts) + [
-      .run("repair --auto", to: "recover the others first")
-    ]
+    // Unlike `repair`, `up` also installs a master while other changes are pending.
+    let uninstalled = masters.count { $0.standing == .neverInstalled }
+    let remedy: Remedy =
+      uninstalled > 0 && uninstalled == problems(on: { _ in true }).count
+      ? .run("up", to: "install the others first")
+      : .run("repair --auto", to: "recover the others first")
+    return (blockedPaths.isEmpty ? [] : Self.openPorts) + [remedy]
   }
 
   /// Returns the order for taking the masters down one by one with the fewest elections.
