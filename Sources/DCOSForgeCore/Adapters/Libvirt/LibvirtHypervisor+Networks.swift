@@ -81,7 +81,9 @@ extension LibvirtHypervisor {
     // Add and delete a dummy DNS entry, so that libvirt starts a dnsmasq that has died
     // (`networkRefreshDhcpDaemon`). Updating a DHCP entry instead would also affect the firewall.
     // A concurrent or interrupted call may already have added or deleted the probe.
-    do { try network.add(probe.element.rendered, to: .dnsHost) } catch where error.isWrongState {}
-    do { try network.delete(probe.element.rendered, from: .dnsHost) } catch where error.isWrongState {}
+    do { try network.add(probe.element.rendered, to: .dnsHost) } catch  where error.isWrongState {}
+    do { try network.delete(probe.element.rendered, from: .dnsHost) } catch
+      where error.isWrongState
+    {}
   }
 }
