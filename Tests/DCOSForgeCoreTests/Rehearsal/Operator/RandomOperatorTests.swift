@@ -162,6 +162,7 @@ import Testing
     (8988, "missingMaster m2, reinstalledHost a2"),
     (9560, "tornZooKeeper m3, tornZooKeeper m1, portsBlocked m2"),
     (7650, "paused a2, systemDiskLost a1, failedRevert m1"),
+    (360, "halfInstalled m2, serviceDown m1"),
   ]
 
   @Test(arguments: TestSize.every(6, of: regressions))

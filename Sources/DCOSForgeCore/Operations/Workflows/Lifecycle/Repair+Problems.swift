@@ -72,9 +72,7 @@ extension Repair {
 
   /// Returns `problems` and those inside running nodes, or else an unhealthy cluster's root cause.
   private func healthProblems(_ plan: Plan, besides problems: [Problem]) async -> [Problem] {
-    let diagnoses = await Diagnose(
-      wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
-    ).runOnFailingNodes(limit: Self.diagnosedNodes)
+    let diagnoses = await diagnoseFailingNodes()
     let health = diagnoses[0].health
     guard !health.isHealthy else { return problems.isEmpty ? clockProblems(health) : problems }
     // Clocks and data inside nodes are not repaired if the plan is refused for a reason unrelated
@@ -109,6 +107,28 @@ extension Repair {
     return [
       Problem(.unhealthy, on: node, seen: seen.joined(separator: "\n"), .byHand, next: remedies)
     ]
+  }
+
+  /// Returns the refusal with the remedies for a master that needs manual repair, or nil unless it
+  /// advises `repair --auto`, which is this command.
+  func manualRefusal(for error: ForgeError, besides problems: [Problem]) async -> ForgeError? {
+    guard error.category == .refused,
+      let index = error.next.firstIndex(where: { $0.command == Remedy.repair.command })
+    else { return nil }
+    let masters = Set(wanted.spec.nodes(.master).map(\.name))
+      .subtracting(problems.compactMap(\.node))
+    let diagnoses = await diagnoseFailingNodes().filter {
+      $0.health.firstCause.map { masters.contains($0.node) } == true
+    }
+    guard let remedies = Self.manualRemedies(diagnoses) else { return nil }
+    var error = error
+    error.next.replaceSubrange(index...index, with: remedies)
+    return error
+  }
+
+  private func diagnoseFailingNodes() async -> [Diagnosis] {
+    await Diagnose(wanted.spec, keys: wanted.keys, context: context, redaction: Redaction())
+      .runOnFailingNodes(limit: Self.diagnosedNodes)
   }
 
   private static func manualRemedies(_ diagnoses: [Diagnosis]) -> [Remedy]? {

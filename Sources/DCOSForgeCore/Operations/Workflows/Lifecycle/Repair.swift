@@ -110,10 +110,20 @@ package struct Repair: Sendable {
         try list(fresh)
       }
       let (round, repaired) = try await repair.nextRound(fresh, among: problems, delegate)
-      let report = try await PlanRunner(context, delegate).run(round)
+      let report: RunReport
+      do {
+        report = try await PlanRunner(context, delegate).run(round)
+      } catch let error as ForgeError {
+        throw await repair.manualRefusal(for: error, besides: repaired) ?? error
+      }
       // The SSH keys are reloaded, because a VM that was replaced has a new host key.
       if round.plan.commit != nil {
         repair.workflow.wanted.keys = try delegate.nextKeys(past: [:])
+      }
+      if let failure = report.records.compactMap(\.failure).first,
+        let refusal = await repair.manualRefusal(for: failure, besides: repaired)
+      {
+        throw refusal
       }
       if report.status == .success, report.awaitedHealth, manual == nil { return report }
       guard report.status == .success || report.status == .timeout else { return report }
