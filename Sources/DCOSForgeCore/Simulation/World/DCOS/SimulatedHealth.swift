@@ -169,7 +169,9 @@ struct SimulatedHealth: Hashable {
       + (hasLostEtcdMembership ? ["dcos-etcd.service"] : [])
     let units = installedRole == request.role ? DCOSUnit.list(for: request.role, version) : []
     let others = units.map { unit in
-      let waits = !unit.needs.isEmpty && unit.duty != .onSchedule
+      // An agent's running units outlast the loss of the Mesos leader.
+      let outlasts = hasLostLeader && request.role.isAgent
+      let waits = !unit.needs.isEmpty && unit.duty != .onSchedule && !outlasts
       let runs = unit.name == "dcos-exhibitor.service" ? runsExhibitor : isHealthy || !waits
       return block(unit.name, runs: runs && !broken.contains(unit.name))
     }
@@ -207,7 +209,8 @@ struct SimulatedHealth: Hashable {
     case .mesosAgent: text = "{\"slave/registered\":1}"
     case .adminRouter, .agentRouter: text = "{\"version\":\"\(version)\"}"
     }
-    return isHealthy ? HTTPResult(url: probe.url, text: text) : refused
+    let answers = isHealthy || hasLostLeader && request.role.isAgent
+    return answers ? HTTPResult(url: probe.url, text: text) : refused
   }
 }
 
