@@ -22,7 +22,7 @@ struct MarkGoneStep: Step {
     }
     let others = agents.filter { !$0.ownsAddress }.map(\.metadata)
     if !others.isEmpty {
-      outcomes.append(try await RecordedAgent.markGone(others, erasingNow: erasesNow, context))
+      outcomes.append(try await RecordedAgent.markGone(others, erasesNow: erasesNow, context))
     }
     guard outcomes.count != 1 else { return outcomes[0] }
     let warnings = outcomes.flatMap(\.warnings)
@@ -66,7 +66,7 @@ struct MarkGoneStep: Step {
       try await run(context.ignoringStop)
     }
     guard let entry else {
-      return try await RecordedAgent(metadata: metadata, isErasedNow: erasesNow).markGone(context)
+      return try await RecordedAgent(metadata: metadata, erasesNow: erasesNow).markGone(context)
     }
     return try await LostVolumes(node: node, address: metadata.address, agentID: entry.id)
       .release(listedAs: entry, context)

@@ -12,7 +12,7 @@ import ForgeSupport
 struct RecordedAgent {
   let metadata: VMMetadata
   /// Whether the agent's disks are erased right after this, and not in the step `erase-disks`.
-  let isErasedNow: Bool
+  let erasesNow: Bool
 
   /// The timeout for marking one agent gone before its kept disks are erased.
   private static let keptDiskTimeout = Duration.seconds(30)
@@ -54,7 +54,7 @@ struct RecordedAgent {
     case .unknown: reason = "Mesos does not know \(id)"
     }
     // An undo could still bring the agent back, and Marathon would destroy a released volume.
-    guard isErasedNow else {
+    guard erasesNow else {
       context.postponedAgents.withLock { $0.append(metadata) }
       return .unchanged("postponed until its disks are erased: \(reason)")
     }
@@ -92,13 +92,13 @@ struct RecordedAgent {
 
   /// Marks the agents of kept disks gone. A failure only warns, so the disks can still be erased.
   static func markGone(
-    _ vmMetadata: [VMMetadata], erasingNow: Bool = true, _ context: StepContext
+    _ vmMetadata: [VMMetadata], erasesNow: Bool = true, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
     var isChanged = false
     var warnings: [String] = []
     for (index, metadata) in vmMetadata.enumerated() {
       do throws(ForgeError) {
-        let outcome = try await Self(metadata: metadata, isErasedNow: erasingNow)
+        let outcome = try await Self(metadata: metadata, erasesNow: erasesNow)
           .markGone(within: keptDiskTimeout, context)
         if case .changed = outcome { isChanged = true }
         warnings += outcome.warnings
