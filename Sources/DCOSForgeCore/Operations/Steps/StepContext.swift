@@ -28,7 +28,7 @@ struct StepContext: Sendable {
   /// The result of the final health check, once all nodes are healthy.
   let verdict: Locked<ClusterHealth?>
 
-  private static let pollInterval = Duration.milliseconds(250)
+  static let pollInterval = Duration.milliseconds(250)
 
   var spec: ClusterSpec { blueprint.wanted.spec }
   var limits: LimitSpec { spec.limits }
@@ -97,11 +97,12 @@ struct StepContext: Sendable {
   /// deadline interrupted is inconclusive, so the previous check's error is thrown, or else
   /// `timeout`.
   func wait<Value>(
-    timeout: ForgeError, maxInterval: Duration? = nil, for check: () async -> PollResult<Value>
+    timeout: ForgeError, minInterval: Duration = pollInterval, maxInterval: Duration? = nil,
+    for check: () async -> PollResult<Value>
   ) async throws(ForgeError) -> Value {
     var timeout = timeout
     return try await forge.poll(
-      until: deadline, every: .backoff(from: Self.pollInterval, upTo: maxInterval),
+      until: deadline, every: .backoff(from: minInterval, upTo: maxInterval),
       onChange: { forge.emit(.stepProgress(id, detail: $0, code: $1.code)) },
       {
         let result = await check()

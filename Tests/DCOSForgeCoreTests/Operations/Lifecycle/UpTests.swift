@@ -33,6 +33,25 @@ import Testing
     #expect(gate < firstAgent)
   }
 
+  @Test func eachAgentOfALargeClusterIsPolledLessOftenWhileItJoins() throws {
+    func queriesPerAgent(agents: Int) throws -> Int {
+      var spec = Samples.cluster(masters: 1, agents: agents, publicAgents: 0)
+      spec.hypervisors[0].allowsOvercommit = true
+      let names = Set(spec.nodes(.agent).map(\.name))
+      let bench = Bench(seed: 1, spec: spec)
+      let queries = Locked(0)
+      bench.cluster.observe { event, _ in
+        if case .taskFinished(let node, .ask, _) = event.kind, names.contains(node) {
+          queries.withLock { $0 += 1 }
+        }
+        return nil
+      }
+      #expect(try bench.up().status == .success)
+      return queries.withLock { $0 } / agents
+    }
+    #expect(try queriesPerAgent(agents: 30) < queriesPerAgent(agents: 3) * 2 / 3)
+  }
+
   @Test func secondUpChangesNothing() throws {
     let cluster = try SimulatedCluster.installed()
     let before = cluster.state.changes

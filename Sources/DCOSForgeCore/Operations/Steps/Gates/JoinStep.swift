@@ -11,10 +11,16 @@ import ForgeSupport
 struct JoinStep: Step {
   let agent: NodeSpec
 
+  /// The CPU time that one poll takes on the agent, as measured in the lab.
+  private static let pollCost = Duration.milliseconds(30)
+
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     var round = 0
     var watch = context.faultWatch
-    return try await context.wait(timeout: timeout(context)) {
+    // In a large cluster, frequent polls would take the host's CPUs from the nodes that still boot.
+    let share = min(Self.pollCost * context.spec.nodes.count, .seconds(1))
+    let interval = max(StepContext.pollInterval, share)
+    return try await context.wait(timeout: timeout(context), minInterval: interval) {
       defer { round += 1 }
       switch await status(via: context.mesos.master(inRound: round), context.mesos) {
       case .joined(let evidence): return .done(.unchanged(evidence))
