@@ -97,10 +97,11 @@ install_packages() (
   say "installing with apt-get: ${missing//$'\n'/ }"
   "${sudo[@]}" apt-get update -qq
   # The lab neither needs nor starts the distribution's libvirtd. Close descriptor 7, so that a
-  # daemon started by a package does not keep the lock.
+  # daemon started by a package does not keep the lock. Wait for another apt, such as the one of
+  # unattended upgrades.
   # shellcheck disable=SC2086
   "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
-    --no-install-recommends $missing 7<&-
+    -o DPkg::Lock::Timeout=600 --no-install-recommends $missing 7<&-
 )
 
 # sha256 over names, modes and contents of the given files and directories, in a stable order.
