@@ -416,8 +416,7 @@ torn_archive() {
   on $master ": >$archive; ! systemctl start $unit 2>/dev/null"
   error_of() { echo "$archive: unexpected end of file"; }
   await_named failing $master $unit
-  on $master rm $archive
-  run_advice "$(start_command $unit || echo false)"
+  run_advice "$first_command"
   ends_healthy $master $unit
 }
 

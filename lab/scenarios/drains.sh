@@ -63,8 +63,11 @@ stage_configuration() {
 
 # The leading master is powered off: degraded.
 stage_master-off() {
-  local domain
-  domain=dcos-lab-$(node_name "$(mesos_leader)")
+  local name domain
+  name=$(node_name "$(mesos_leader)")
+  domain=dcos-lab-$name
+  # Files that a power cut tears are the subject of `units` and `advice`.
+  on "$name" sync
   expect 0 "the leading master is powered off" virsh -q destroy "$domain"
   expect 0 "a new leader has all agents" until_true 300 all_agents_active
   expect 0 "and the same task" until_true 180 is_same_task

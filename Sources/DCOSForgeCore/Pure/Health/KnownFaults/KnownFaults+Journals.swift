@@ -157,6 +157,21 @@ extension KnownFaults {
       command: .dcosforge("logs NODE --component marathon"),
       source: "mesosphere/marathon MarathonScheduler.scala, SchedulerDriverFactory.scala"),
     KnownFault(
+      "mesos-state-archive", "DC/OS's archive of Mesos states is damaged",
+      signs: [
+        .init(
+          .journal(.otherUnits), "mesos-state.tar.gz: unexpected end of file",
+          "mesos-state.tar.gz: not in gzip format")
+      ],
+      cause: "a power loss has torn the file, which each run unpacks first",
+      fix: "set it aside, and start the unit",
+      cure: .onNode([
+        "sh", "-c",
+        "mv /var/log/mesos-state.tar.gz /var/log/mesos-state.damaged && "
+          + "systemctl start dcos-diagnostics-mesos-state.service",
+      ]),
+      source: "dcos/dcos packages/dcos-diagnostics/extra/dcos-diagnostics-mesos-state.service"),
+    KnownFault(
       "docker-daemon-json", "Docker rejects /etc/docker/daemon.json",
       signs: [.init(.journal(.docker), "unable to configure the Docker daemon with file")],
       cause:
