@@ -99,7 +99,7 @@ stage_name-server() {
   local server
   server=$(cat /run/libvirt/network/dcosforge-lab.pid)
   kill -STOP "$server"
-  diagnosed 'dns-forwarder on lxzk01' name-server-silent 10
+  diagnosed 'dns-forwarder on lxzk01' dnsmasq-down 10
   kill -CONT "$server"
 }
 
