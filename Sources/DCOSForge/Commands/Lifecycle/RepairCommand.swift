@@ -80,9 +80,9 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
           .run(delegate: delegate) { try list($0, of: session.spec) }
         if let report, report.status == .success, report.plan.rebuildsMasters || replaceMissingDisks
         {
-          // Repeat the plan's warnings, which say what is left to do and have scrolled away.
+          // Repeat the plan's warnings, some of which say what is left to do, and have scrolled away.
           for warning in report.plan.warnings {
-            Console.standard.printNote("Left to do: \(warning)")
+            Console.standard.printNote("Reminder: \(warning)")
           }
         }
         return report?.status ?? .success
@@ -93,7 +93,8 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
   private func list(_ problems: [Problem]?, of spec: ClusterSpec) throws {
     switch session.output {
     case .text:
-      Console.standard.printResult(ProblemText(spec, problems).lines.joined(separator: "\n"))
+      let text = ProblemText(spec, problems, isRepairing: mode == .auto)
+      Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
       let record = ProblemsRecord(cluster: spec.name, problems ?? [])
       guard mode == .auto else { return Console.standard.printDocument(record) }

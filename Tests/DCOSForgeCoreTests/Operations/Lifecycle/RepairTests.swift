@@ -254,6 +254,9 @@ import Testing
     #expect(found.map(\.resolution) == [.start, .make, .reimage])
     let lines = ProblemText(Samples.spec, found).lines
     #expect(lines[1].hasPrefix("lxb001  machine-stopped  start"))
+    #expect(lines.contains { $0.contains("repair --auto") })
+    let whileRepairing = ProblemText(Samples.spec, found, isRepairing: true).lines
+    #expect(whileRepairing == Array(lines.prefix(1 + found.count)))
     #expect(try repair(bench).status == .success)
     #expect(try problems(bench).isEmpty)
     #expect(try bench.metadata("lxb003").generation == 2)

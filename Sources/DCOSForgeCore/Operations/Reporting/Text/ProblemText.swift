@@ -6,11 +6,14 @@ import ForgeSupport
 package struct ProblemText: Sendable {
   private let spec: ClusterSpec
   private let problems: [Problem]?
+  private let isRepairing: Bool
 
-  /// Creates the table. Pass nil for `problems` if the cluster does not exist.
-  package init(_ spec: ClusterSpec, _ problems: [Problem]?) {
+  /// Creates the table. Pass nil for `problems` if the cluster does not exist. While `repair --auto`
+  /// is repairing them, only the problems that need a manual repair get advice.
+  package init(_ spec: ClusterSpec, _ problems: [Problem]?, isRepairing: Bool = false) {
     self.spec = spec
     self.problems = problems
+    self.isRepairing = isRepairing
   }
 
   package var lines: [String] {
@@ -37,6 +40,7 @@ package struct ProblemText: Sendable {
         nodes.isEmpty ? "-" : nodes.nodeSet, first.kind.rawValue, first.resolution.rawValue,
         seen.split(whereSeparator: \.isNewline).joined(separator: "; "),
       ])
+      guard !isRepairing || first.resolution == .byHand else { continue }
       let others = same.filter { $0.advice != first.advice }.compactMap(\.node)
       let likewise = others.isEmpty ? "" : "likewise for \(others.nodeSet)"
       advice += first.next.map(\.text).alternatives(after: "→ ", note: likewise)

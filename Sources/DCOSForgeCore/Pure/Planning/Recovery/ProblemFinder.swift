@@ -31,7 +31,7 @@ struct ProblemFinder {
       Problem(
         inventory.hypervisorsWithEmptyPool.contains(name) || $0.category == .hypervisor
           ? .pool : .foreignObject,
-        seen: "\($0.subject): \($0.summary), \($0.observed)", .byHand,
+        seen: "\($0.subject): \($0.summary) (\($0.observed))", .byHand,
         next: $0.next)
     }
     if problems.isEmpty, let reason = hosts.networkReason(on: name) {
