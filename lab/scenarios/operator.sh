@@ -56,7 +56,25 @@ stage_early-stop() {
   wait_until_healthy
   expect 0 "OpenSSH accepts the VM" over_ssh "${agents[0]}" true
   expect 8 "there is nothing to undo" dcosforge wipe $agent --undo --yes
+  printed 'still has its first disks'
   operate - <<<'dcosforge up --yes'
+}
+
+# A terminal sends Ctrl-C to the whole process group, here while xorriso writes a seed image.
+stage_process-group() {
+  mkdir -p "$work/bin"
+  # shellcheck disable=SC2016 # the script's shell expands it
+  printf '%s\n' '#!/bin/bash' 'kill -INT -- "-$PPID"' 'sleep 1' \
+    "exec $(command -v xorriso) \"\$@\"" >"$work/bin/xorriso"
+  chmod +x "$work/bin/xorriso"
+  expect 130 "a wipe is interrupted" env --default-signal=INT PATH="$work/bin:$PATH" \
+    setsid --wait dcosforge wipe $agent --rejoin --no-prepared-layer --yes
+  printed 'machine +done'
+  not_printed FAILED
+  expect 0 "it is undone" dcosforge wipe $agent --undo --yes
+  printed 'The undo continues'
+  wait_until_healthy
+  operate /dev/null
 }
 
 stage_after-up() {

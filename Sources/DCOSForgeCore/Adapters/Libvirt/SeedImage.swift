@@ -55,7 +55,8 @@ package enum SeedImage {
       result = try await run(
         .name("xorriso"), arguments: Arguments(arguments),
         environment: .inherit.updating(["SOURCE_DATE_EPOCH": "1524830400", "LC_ALL": "C"]),
-        workingDirectory: FilePath(scratch), output: .discarded, error: .string(limit: 65536))
+        workingDirectory: FilePath(scratch), platformOptions: .detached, output: .discarded,
+        error: .string(limit: 65536))
     } catch let error as SubprocessError where error.code == .executableNotFound {
       throw ForgeError(
         .hypervisor, "xorriso is not installed (needed to build cloud-init seed images)",
