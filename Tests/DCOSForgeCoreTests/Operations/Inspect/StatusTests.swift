@@ -118,6 +118,21 @@ import Testing
     #expect(!text.contains("systemctl restart") && !text.contains("start the unit"), "\(text)")
   }
 
+  @Test(arguments: [false, true])
+  func diagnoseSaysToRunItAgainOnlyIfAnotherFaultWillRemain(hasSecondFault: Bool) throws {
+    let cluster = try up(37)
+    cluster.takeDown("dcos-cosmos.service", on: Samples.name("lxzk03"), as: .failed)
+    if hasSecondFault { cluster.plant(.componentFails(Samples.name("lxb001"), .docker)) }
+    let diagnosis = try Simulation.run(on: cluster) { cluster in
+      await Diagnose(
+        Samples.spec, keys: Samples.wanted().keys, context: cluster.context(),
+        redaction: Redaction()
+      ).run()
+    }.value
+    let lines = DiagnosisText(Samples.spec, diagnosis).lines
+    #expect(lines.contains { $0.contains("then: diagnose again") } == hasSecondFault, "\(lines)")
+  }
+
   @Test func diagnoseRetriesANodeThatTimesOutUnlessTheUserSetADeadline() throws {
     func elapsed(deadline: Duration?) throws -> Duration {
       let cluster = try up(37)

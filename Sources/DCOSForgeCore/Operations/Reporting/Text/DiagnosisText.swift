@@ -97,6 +97,12 @@ package struct DiagnosisText: Sendable {
       lines += fault.fixes.alternatives(after: "  fix: ")
     }
     lines += ["  next: \(next(cause))"]
+    let others = diagnosis.health.causes.filter {
+      $0.component != cause.component && diagnosis.health[$0]?.waitsOn == nil
+    }
+    if let other = others.first {
+      lines.append("  then: diagnose again, because \(other) has also failed")
+    }
     if !diagnosis.journal.isEmpty {
       lines.append("journal of \(cause.node):")
       let text = LogText(

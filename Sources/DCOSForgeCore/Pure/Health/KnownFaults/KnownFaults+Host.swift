@@ -52,7 +52,10 @@ extension KnownFaults {
           command: .onHypervisor([
             "systemctl", "enable", "--now", "virtqemud.socket", "virtstoraged.socket",
             "virtnetworkd.socket", "virtproxyd.socket",
-          ]))
+          ])),
+        .fix(
+          "libvirt-down",
+          "if the host has neither, install the daemon (libvirt-daemon-system on Debian)"),
       ],
       source: "libvirt src/rpc/virnetsocket.c"),
     KnownFault(
