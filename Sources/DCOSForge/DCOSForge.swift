@@ -13,7 +13,7 @@ struct DCOSForge: AsyncParsableCommand {
     commandName: "dcosforge",
     abstract: "Build and operate DC/OS clusters on libvirt from a cluster file.",
     discussion: """
-      Every command has a man page, such as `man dcosforge-up`; `man dcosforge` lists the guides.
+      Every command has a man page, such as `man dcosforge-up`. The main man page lists the guides.
 
       Examples:
         dcosforge init          write a cluster file

@@ -121,7 +121,14 @@ struct Session {
     _ command: Command, _ options: LockOptions, policy: LeasePolicy? = nil,
     _ body: @escaping @Sendable (Session) async throws -> Value
   ) async throws -> Value {
-    try await withInterrupts { try await holdingLocks(command, options, policy: policy, body) }
+    do {
+      return try await withInterrupts {
+        try await holdingLocks(command, options, policy: policy, body)
+      }
+    } catch is Interrupted where command != .backup && !RunView.hasBegun.withLock(\.self) {
+      Console.standard.printNote("Stopped before the first step; the nodes are as they were.")
+      throw Interrupted()
+    }
   }
 
   private func holdingLocks<Value: Sendable>(

@@ -19,6 +19,9 @@ struct RunView {
   private let warned = Locked<Set<String>>([])
   let context: ForgeContext
 
+  /// Whether this process has begun a run, which may have changed the cluster.
+  static let hasBegun = Locked(false)
+
   init(
     _ session: Session, identity: KeyPair? = nil, output: OutputFormat, isVerbose: Bool,
     expected: Duration? = nil, printsResult: Bool = true
@@ -43,7 +46,8 @@ struct RunView {
   func run(_ operation: @escaping RunDelegate.Run) async throws -> RunReport {
     async let _ = terminal.redrawUntilCancelled()
     let report = try await withInterrupts(to: context) {
-      try await operation { plan in show(plan) }
+      Self.hasBegun.withLock { $0 = true }
+      return try await operation { plan in show(plan) }
     }
     if let fault = journal.fault { Console.standard.printError(fault) }
     if isJSON || !printsResult {

@@ -50,4 +50,22 @@ import Testing
       #expect(run.standardOutput == "130\n130\n130\non\n130\n", "\(run)")
     }
   }
+
+  @Test(.needs(.virtualNetwork)) func commandInterruptedBeforeItsFirstStepSaysSo() async throws {
+    let line = """
+      echo '{version: 1, hypervisor: {uri: "test:///default"}}' >dcosforge.yaml
+      "$0" destroy --state-dir s
+      exec 3<s/dcos_gsi/lock && flock 3 || exit 99
+      "$0" destroy --state-dir s --lock-timeout 10m 2>said 3<&- & pid=$!
+      until [ -s said ]; do sleep 0.1; done
+      kill -TERM $pid; wait $pid; echo $?; tail -n 1 said
+      """
+    try await Executable.inDirectory { tool in
+      let run = try await LocalProgram.run(
+        ["/usr/bin/unshare", "--net", "/bin/bash", "-c", line, Executable.path],
+        directory: tool.directory.path)
+      let ending = "130\nStopped before the first step; the nodes are as they were.\n"
+      #expect(run.standardOutput.hasSuffix(ending), "\(run)")
+    }
+  }
 }

@@ -101,7 +101,9 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
     try await change(session, as: .wipe, confirmation) { session, delegate in
       let workflow = try await Workflow(request, session.wanted(), context: delegate.view.context)
       if undo {
-        let report = try await workflow.undoWipe(delegate: delegate)
+        let report = try await workflow.undoWipe(delegate: delegate) {
+          Console.standard.printNote("\nThe undo continues: starting the nodes on their old disks.")
+        }
         goneAgents.withLock { $0 = report.plan.goneAgents.map(Plan.warning) }
         return report.status
       }

@@ -20,6 +20,9 @@ package struct StepRecord: Hashable, Sendable {
     self.ended = ended
   }
 
+  /// Whether the run was stopped before this step could start.
+  package var hasNotStarted: Bool { outcome == .stopped && started == ended }
+
   package var failure: ForgeError? {
     if case .failed(let error) = outcome { error } else { nil }
   }
@@ -78,7 +81,8 @@ package struct Engine: Sendable {
     try? await LeaseFence.pass()
     guard !context.stop.isRaised, !Task.isCancelled else {
       context.emit(.stepFinished(step.id, .stopped))
-      return StepRecord(step: step, outcome: .stopped, started: elapsed, ended: elapsed)
+      let now = elapsed
+      return StepRecord(step: step, outcome: .stopped, started: now, ended: now)
     }
     let started = context.clock.now
     let deadline = started.advanced(by: step.limit)

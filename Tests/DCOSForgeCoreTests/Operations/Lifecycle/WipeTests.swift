@@ -162,6 +162,24 @@ import Testing
         && !lines.contains { $0.contains("done,") })
   }
 
+  @Test func aSummaryCallsANodeUnchangedOnlyIfItsWipeWasStoppedBeforeAnyChange() throws {
+    let bench = try Bench.installed()
+    let whole = try bench.wipe(["lxb001"])
+    func result(stoppedAt kind: StepKind, isRunning: Bool = false) throws -> String {
+      var report = whole
+      let first = try #require(report.records.firstIndex { $0.step.id.kind == kind })
+      for index in report.records.indices[first...] {
+        let start = report.records[index].started
+        report.records[index].outcome = .stopped
+        report.records[index].ended = start + .seconds(isRunning && index == first ? 1 : 0)
+      }
+      return try #require(RunSummary(bench.spec, report).lines.first { $0.hasPrefix("lxb001") })
+    }
+    #expect(try result(stoppedAt: .drain).hasSuffix("stopped before drain, unchanged"))
+    #expect(try result(stoppedAt: .drain, isRunning: true).hasSuffix("stopped during drain"))
+    #expect(try result(stoppedAt: .machine).hasSuffix("stopped before machine"))
+  }
+
   @Test func wipeWithoutAPromptConnectsToOtherAgentsOnlyOnce() throws {
     let bench = try Bench.installed()
     let before = bench.cluster.state.trace.count

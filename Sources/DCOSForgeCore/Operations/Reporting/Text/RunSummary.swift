@@ -74,7 +74,13 @@ package struct RunSummary: Sendable {
       switch record.outcome {
       case .skipped(let because, _):
         return "skipped at \(record.step.id.kind.rawValue) because of \(because)"
-      case .stopped: return "stopped before \(record.step.id.kind.rawValue)"
+      case .stopped:
+        let kind = record.step.id.kind.rawValue
+        guard record.hasNotStarted else { return "stopped during \(kind)" }
+        let isUnchanged = own.allSatisfy { record in
+          if case .unchanged = record.outcome { true } else { record.hasNotStarted }
+        }
+        return "stopped before \(kind)" + (isUnchanged ? ", unchanged" : "")
       case .changed(let text) where record.step.id.kind == .adopt: return text
       case .changed, .unchanged, .failed: continue
       }

@@ -7,7 +7,10 @@ import ForgePorts
 extension Workflow {
   /// Returns the request's nodes to their old disks and starts them, for `wipe --undo`. It can be
   /// interrupted at any point and repeated, because it does not modify the old disks.
-  package func undoWipe(delegate: some RunDelegate) async throws -> RunReport {
+  /// `betweenRuns` is called if the undo takes two runs.
+  package func undoWipe(delegate: some RunDelegate, betweenRuns: () -> Void = {}) async throws
+    -> RunReport
+  {
     let runner = PlanRunner(context, delegate)
     let (prepared, consent) = try await runner.confirm(try await prepare())
     if prepared.plan.steps.isEmpty {
@@ -17,6 +20,7 @@ extension Workflow {
         try await runner.execute(prepared, within: consent, show: show)
       }
       guard report.status == .success else { return report }
+      betweenRuns()
     }
     var wanted = wanted
     let generations = prepared.plan.restoredGenerations
