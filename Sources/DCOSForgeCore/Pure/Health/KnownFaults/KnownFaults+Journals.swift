@@ -161,13 +161,13 @@ extension KnownFaults {
       signs: [
         .init(
           .journal(.otherUnits), "mesos-state.tar.gz: unexpected end of file",
-          "mesos-state.tar.gz: not in gzip format")
+          "mesos-state.tar.gz: not in gzip format", "mesos-state.tar already exists")
       ],
       cause: "a power loss has torn the file, which each run unpacks first",
       fix: "set it aside, and start the unit",
       cure: .onNode([
         "sh", "-c",
-        "mv /var/log/mesos-state.tar.gz /var/log/mesos-state.damaged && "
+        "cd /var/log && mkdir -p damaged && mv mesos-state.tar* damaged && "
           + "systemctl start dcos-diagnostics-mesos-state.service",
       ]),
       source: "dcos/dcos packages/dcos-diagnostics/extra/dcos-diagnostics-mesos-state.service"),
