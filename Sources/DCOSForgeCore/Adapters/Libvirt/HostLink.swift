@@ -173,12 +173,10 @@ package actor HostLink {
     defer {
       if waiting.isEmpty { availableProcessSlots += 1 } else { waiting.removeFirst().resume() }
     }
-    // Only the login may need the terminal, for a jump host that asks for a password.
-    let options = words == connectArguments ? PlatformOptions() : .detached
     // The task is unstructured, so that a canceled run can still use ssh to release its lease.
     let process = Task {
       let result = try await run(
-        .name("ssh"), arguments: arguments, platformOptions: options, output: .discarded,
+        .name("ssh"), arguments: arguments, platformOptions: .detached, output: .discarded,
         error: .string(limit: 1 << 16))
       return (isSuccess: result.terminationStatus.isSuccess, error: result.standardError)
     }
