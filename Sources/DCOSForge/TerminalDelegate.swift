@@ -49,6 +49,8 @@ struct TerminalDelegate: RunDelegate {
   }
 
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+    // An undo cancels the wipe here, even if it has had no step to run so far.
+    RunView.hasBegun.withLock { $0 = true }
     try session.stateDirectory.restore(generations: generations)
     let keys = try session.current.keys
     try session.stateDirectory.writeKnownHosts(of: session.spec, keys: keys)

@@ -56,7 +56,6 @@ stage_early-stop() {
   wait_until_healthy
   expect 0 "OpenSSH accepts the VM" over_ssh "${agents[0]}" true
   expect 8 "there is nothing to undo" dcosforge wipe $agent --undo --yes
-  printed 'still has its first disks'
   operate - <<<'dcosforge up --yes'
 }
 

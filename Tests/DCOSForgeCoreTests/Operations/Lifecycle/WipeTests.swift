@@ -165,8 +165,11 @@ import Testing
   @Test func aSummaryCallsANodeUnchangedOnlyIfItsWipeWasStoppedBeforeAnyChange() throws {
     let bench = try Bench.installed()
     let whole = try bench.wipe(["lxb001"])
-    func result(stoppedAt kind: StepKind, isRunning: Bool = false) throws -> String {
+    func result(stoppedAt kind: StepKind, isRunning: Bool = false, losses: [Loss] = []) throws
+      -> String
+    {
       var report = whole
+      report.losses = losses
       let first = try #require(report.records.firstIndex { $0.step.id.kind == kind })
       for index in report.records.indices[first...] {
         let start = report.records[index].started
@@ -177,6 +180,7 @@ import Testing
     }
     #expect(try result(stoppedAt: .drain).hasSuffix("stopped before drain, unchanged"))
     #expect(try result(stoppedAt: .drain, isRunning: true).hasSuffix("stopped during drain"))
+    #expect(try result(stoppedAt: .drain, losses: whole.losses).hasSuffix("stopped before drain"))
     #expect(try result(stoppedAt: .machine).hasSuffix("stopped before machine"))
   }
 

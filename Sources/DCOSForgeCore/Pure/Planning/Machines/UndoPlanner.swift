@@ -103,13 +103,10 @@ struct UndoPlanner {
 
   private func nothingToUndo(_ node: NodeName) -> ForgeError {
     guard let kept = inventory.keptDisksByNode[node] else {
-      let reason =
-        inventory.vm(of: node)?.metadata.generation == 1
-        ? "no wipe has taken its VM, which still has its first disks"
-        : "its last wipe has either left the VM as it was, or finished and erased that disk; "
-          + "\(dcosforge: "history") shows which"
       return ForgeError(
-        .refused, "has no earlier system disk to return to", on: "\(node)", observed: reason,
+        .refused, "has no earlier system disk to return to", on: "\(node)",
+        observed: "no wipe has taken its VM, or the wipe has erased that disk; "
+          + "\(dcosforge: "history") shows which",
         next: [.run("status", to: "see how the node is")], disposition: .final)
     }
     return ForgeError(
