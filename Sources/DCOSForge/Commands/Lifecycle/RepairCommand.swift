@@ -80,7 +80,7 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
           .run(delegate: delegate) { try list($0, of: session.spec) }
         if let report, report.status == .success, report.plan.rebuildsMasters || replaceMissingDisks
         {
-          // Repeat the plan's warnings, some of which say what is left to do, and have scrolled away.
+          // The plan's warnings have scrolled away, and some say what is left to do.
           for warning in report.plan.warnings {
             Console.standard.printNote("Reminder: \(warning)")
           }

@@ -28,6 +28,15 @@ import Testing
     try Simulation.run(on: cluster) { await Simulated.status($0).read() }.value
   }
 
+  private func diagnose(_ cluster: SimulatedCluster) throws -> Diagnosis {
+    try Simulation.run(on: cluster) { cluster in
+      await Diagnose(
+        Samples.spec, keys: Samples.wanted().keys, context: cluster.context(),
+        redaction: Redaction()
+      ).run()
+    }.value
+  }
+
   @Test func statusReportsEveryComponentOKOnAHealthyCluster() throws {
     let health = try read(up(31))
     #expect(health.isHealthy && health.nodes.count == 7)
@@ -87,12 +96,7 @@ import Testing
       lines.contains { $0.contains("on lxb002: slow: 6 of 12 checks completed within 10s (and ") },
       "\(lines.joined(separator: "\n"))")
     cluster.plant(.componentFails(slow, .docker))
-    let diagnosis = try Simulation.run(on: cluster) { cluster in
-      await Diagnose(
-        Samples.spec, keys: Samples.wanted().keys, context: cluster.context(),
-        redaction: Redaction()
-      ).run()
-    }.value
+    let diagnosis = try diagnose(cluster)
     #expect(diagnosis.health.firstCause?.description == "docker on lxb002")
     #expect(diagnosis.fault?.id == "docker-fails")
   }
@@ -107,12 +111,7 @@ import Testing
     let cluster = try up(37)
     cluster.plant(.componentFails(Samples.name(node), component))
     cluster.log(Samples.name(node), unit: unit, "no space left")
-    let diagnosis = try Simulation.run(on: cluster) { cluster in
-      await Diagnose(
-        Samples.spec, keys: Samples.wanted().keys, context: cluster.context(),
-        redaction: Redaction()
-      ).run()
-    }.value
+    let diagnosis = try diagnose(cluster)
     let text = DiagnosisText(Samples.spec, diagnosis).lines.joined(separator: "\n")
     #expect(text.contains("no space left"), "\(text)")
     #expect(!text.contains("systemctl restart") && !text.contains("start the unit"), "\(text)")
@@ -123,12 +122,7 @@ import Testing
     let cluster = try up(37)
     cluster.takeDown("dcos-cosmos.service", on: Samples.name("lxzk03"), as: .failed)
     if hasSecondFault { cluster.plant(.componentFails(Samples.name("lxb001"), .docker)) }
-    let diagnosis = try Simulation.run(on: cluster) { cluster in
-      await Diagnose(
-        Samples.spec, keys: Samples.wanted().keys, context: cluster.context(),
-        redaction: Redaction()
-      ).run()
-    }.value
+    let diagnosis = try diagnose(cluster)
     let lines = DiagnosisText(Samples.spec, diagnosis).lines
     #expect(lines.contains { $0.contains("then: diagnose again") } == hasSecondFault, "\(lines)")
   }

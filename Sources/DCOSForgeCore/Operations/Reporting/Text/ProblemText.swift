@@ -8,8 +8,8 @@ package struct ProblemText: Sendable {
   private let problems: [Problem]?
   private let isRepairing: Bool
 
-  /// Creates the table. Pass nil for `problems` if the cluster does not exist. While `repair --auto`
-  /// is repairing them, only the problems that need a manual repair get advice.
+  /// Creates the table. Pass nil for `problems` if the cluster does not exist. While
+  /// `repair --auto` is repairing them, only the problems that need a manual repair get advice.
   package init(_ spec: ClusterSpec, _ problems: [Problem]?, isRepairing: Bool = false) {
     self.spec = spec
     self.problems = problems
