@@ -189,6 +189,7 @@ stage_up() {
 
 stage_quiet() { quiet_beside_crashing_apps; }
 
+# A request or an app of the test shows the consequence of each fault that `status` names.
 stage_paths() {
   cure
   remove_apps
@@ -200,6 +201,7 @@ stage_paths() {
   wait_until_healthy
 }
 
+# With Exhibitor's real timing, the first advice is never a restart, a reset or a wipe.
 stage_starting() {
   install -D -m 644 /dev/null "$answers"
   expect 0 "Exhibitor gets its real timing" on 'lxzk0[1-3]' touch /etc/standin.real-timing
