@@ -109,6 +109,17 @@ import Testing
     #expect(ReportText.decode([Int].self, from: "[" + many.suffix(20_000))?.count == 10_000)
   }
 
+  @Test func unitIsDroppedIfItsNameHasACharacterThatSystemdDoesNotAllow() {
+    let characters = (0...0x2FF).compactMap(Unicode.Scalar.init).map(String.init)
+    let accepted = { (name: (String) -> String) in
+      characters.filter { UnitState.parse("Id=\(name($0))\n")[name($0)] != nil }.joined()
+    }
+    let (digits, letters) = ("0123456789", "abcdefghijklmnopqrstuvwxyz")
+    #expect(accepted { "\($0)a.service" } == digits + letters.uppercased() + letters)
+    #expect(accepted { "a\($0).service" } == "-.\(digits):@\(letters.uppercased())_\(letters)")
+    #expect(UnitState.parse("Id=\n").isEmpty)
+  }
+
   @Test func nodeScriptOutputWithTooManyJSONRecordsIsRejected() throws {
     let line = "{\"record\":\"a\"}\n"
     for (count, isRead) in [

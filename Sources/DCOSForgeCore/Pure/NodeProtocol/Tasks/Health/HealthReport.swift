@@ -32,8 +32,7 @@ package struct UnitState: Hashable, Sendable {
         values[Substring(line[..<sign])] = String(Substring(line[line.index(after: sign)...]))
       }
       guard line.isEmpty else { continue }
-      // A name ends up in advised commands, so only systemd's own alphabet is accepted.
-      if let id = values["Id"], id.wholeMatch(of: /[A-Za-z0-9][A-Za-z0-9:_.@-]*/) != nil {
+      if let id = values["Id"], isUnitName(id) {
         states[id] = UnitState(
           load: values["LoadState"] ?? "", active: values["ActiveState"] ?? "",
           sub: values["SubState"] ?? "",
@@ -43,6 +42,20 @@ package struct UnitState: Hashable, Sendable {
       values = [:]
     }
     return states
+  }
+
+  /// Returns whether a name has only systemd's own alphabet, since it ends up in advised commands.
+  ///
+  /// A regex literal would be compiled anew for each unit, at more cost than all other parsing.
+  private static func isUnitName(_ name: String) -> Bool {
+    !name.isEmpty
+      && name.utf8.enumerated().allSatisfy { index, byte in
+        switch Unicode.Scalar(byte) {
+        case "A"..."Z", "a"..."z", "0"..."9": true
+        case ":", "_", ".", "@", "-": index > 0
+        default: false
+        }
+      }
   }
 }
 
