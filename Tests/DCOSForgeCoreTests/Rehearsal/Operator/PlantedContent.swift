@@ -65,10 +65,12 @@ enum PlantedContent {
     return found
   }
 
-  /// Returns the planted content on the node's system disk and mounted data disks.
+  /// Returns the planted content on the node's system disk and mounted data disks. A mount that has
+  /// failed counts as empty, although the simulated node remembers its files.
   static func on(_ node: SimulatedNode?) -> Set<String> {
     guard let node else { return [] }
-    return Set(([nil] + node.mounted.map(\.mount)).flatMap { on(node[mount: $0]) })
+    let mounts = node.mounted.map(\.mount).filter { !node.failedMounts.contains($0) }
+    return Set(([nil] + mounts).flatMap { on(node[mount: $0]) })
   }
 
   /// Returns the planted content on every disk, including kept disks.
