@@ -83,6 +83,7 @@ class Cluster(clusters.Cluster):
                 "/marathon/v2/info",
                 "/service/metronome/v1/jobs",
                 "/acs/api/v1/groups",
+                "/dcos-history-service/ping",
             ):
                 world.wait_for(
                     path, lambda node=node, path=path: node.get(f"http://127.0.0.1{path}")
