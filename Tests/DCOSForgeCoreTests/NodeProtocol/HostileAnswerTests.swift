@@ -109,7 +109,7 @@ import Testing
     #expect(ReportText.decode([Int].self, from: "[" + many.suffix(20_000))?.count == 10_000)
   }
 
-  @Test func unitIsDroppedIfItsNameHasACharacterThatSystemdDoesNotAllow() {
+  @Test func unitIsDroppedIfItsNameIsUnsafeInAnAdvisedCommand() {
     let characters = (0...0x2FF).compactMap(Unicode.Scalar.init).map(String.init)
     let accepted = { (name: (String) -> String) in
       characters.filter { UnitState.parse("Id=\(name($0))\n")[name($0)] != nil }.joined()

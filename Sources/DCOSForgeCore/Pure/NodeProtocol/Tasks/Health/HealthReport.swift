@@ -44,7 +44,7 @@ package struct UnitState: Hashable, Sendable {
     return states
   }
 
-  /// Returns whether a name has only systemd's own alphabet, since it ends up in advised commands.
+  /// Returns whether a name is safe in an advised command, which is stricter than systemd's rule.
   ///
   /// A regex literal would be compiled anew for each unit, at more cost than all other parsing.
   private static func isUnitName(_ name: String) -> Bool {
