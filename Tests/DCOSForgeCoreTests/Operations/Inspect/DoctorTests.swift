@@ -257,6 +257,31 @@ import Testing
     #expect(Workstation.hostDefects(below: host.scratch.file(".")) == found.union([.dnsPortTaken]))
   }
 
+  @Test(
+    arguments: [
+      ("iptables, nftables", "#", ["iptables", "nft"], .usesIptables),
+      ("iptables, nftables", "#", ["nft"], .usesNftables),
+      ("iptables, nftables", "", ["iptables", "nft"], .usesNftables),
+      ("nftables, iptables", "#", ["iptables", "nft"], .usesNftables),
+      ("nftables, iptables", "#", ["iptables"], .usesIptables),
+      ("nftables, iptables", "#", [], nil), ("none", "#", ["iptables", "nft"], nil),
+    ] as [(String, String, [String], Workstation.HostDefect?)])
+  func firewallBackendIsTheConfiguredOneOrTheFirstInstalledDefault(
+    defaults: String, comment: String, programs: [String], backend: Workstation.HostDefect?
+  ) throws {
+    let host = try DoctorEnvironment()
+    let settings = "#\n#     [\(defaults)]\n#\n\(comment)firewall_backend = \"nftables\"\n"
+    try host.write(Data(settings.utf8), to: "etc/libvirt/network.conf")
+    for path in programs.map({ "usr/sbin/\($0)" }) {
+      try host.write(Data(), to: path)
+      try FileManager.default.setAttributes(
+        [.posixPermissions: 0o755], ofItemAtPath: host.scratch.file(path))
+    }
+    let found = Workstation.hostDefects(below: host.scratch.file("."))
+    #expect(
+      found.intersection([.usesIptables, .usesNftables]) == Set([backend].compactMap(\.self)))
+  }
+
   @Test func qemusGroupsIncludeThePrimaryGroupOfTheUserThatRunsIt() {
     #expect(Set(DirectoryInfo.groups(of: .init(user: 0, group: 64999))).isSuperset(of: [0, 64999]))
   }
