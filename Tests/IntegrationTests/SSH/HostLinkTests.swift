@@ -7,6 +7,8 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
+@testable import ForgeSupport
+@testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
@@ -92,6 +94,31 @@ extension SSHServerTests {
         _ = try await link.socket(to: host.endpoint())
       }
       #expect(error?.advice.contains("wait a minute") == true)
+    }
+
+    @Test(.timeLimit(.minutes(5))) func canceledCallerDoesNotWaitForASilentHypervisor() async throws
+    {
+      let listener = try Listener()
+      defer { listener.close() }
+      let peers = Locked<[Int32]>([])
+      defer { for peer in peers.withLock(\.self) { close(peer) } }
+      listener.serve { peer in peers.withLock { $0.append(peer) } }
+      let uri = "qemu+ssh://127.0.0.1:\(listener.port)/system"
+      let link = HostLink(
+        to: try #require(HypervisorHost(uri: uri)), directory: scratch.file("links"))
+      let caller = Task { try await link.openHypervisor() }
+      try #require(await eventually { !peers.withLock(\.isEmpty) })
+      caller.cancel()
+      await expectError(.interrupted, "stopped") { try await caller.value }
+    }
+
+    @Test func canceledRunStillLogsInToReleaseItsLease() async throws {
+      let link = try link()
+      try await Task {
+        unsafe withUnsafeCurrentTask { unsafe $0?.cancel() }
+        try await link.openHypervisor()
+      }.value
+      #expect(!host.sessionProcesses.isEmpty)
     }
 
     @Test func hypervisorWithUnknownHostKeyIsRejected() async throws {

@@ -139,18 +139,26 @@ package actor HostLink {
 
   private func connect() async throws(ForgeError) -> (isSuccess: Bool, error: String) {
     if let refusal, ContinuousClock.now < refusal.expiry { return (false, refusal.said) }
-    let task = login ?? Task { try await ssh(connectArguments) }
+    let task = login ?? Task { try await logIn() }
     login = task
-    defer { login = nil }
-    do {
-      let result = try await task.value
-      if ["Permission denied", "authentication failures"].contains(where: result.error.contains) {
-        refusal = (result.error, .now + refusalPause)
-      }
-      return result
-    } catch {
-      throw error as? ForgeError ?? unreachable("\(error)")
+    // Ctrl-C does not reach ssh, so it ends the wait instead. A run that is already canceled does
+    // wait, because it needs the login to release its lease.
+    let result = await runWithTimeout(to: Self.processLimit, abandonsOnCancel: !Task.isCancelled) {
+      await task.result
     }
+    guard let result else {
+      throw Task.isCancelled ? .stopped : unreachable("no login within \(Self.processLimit.brief)")
+    }
+    return try result.mapError { $0 as? ForgeError ?? unreachable("\($0)") }.get()
+  }
+
+  private func logIn() async throws(ForgeError) -> (isSuccess: Bool, error: String) {
+    defer { login = nil }
+    let result = try await ssh(connectArguments)
+    if ["Permission denied", "authentication failures"].contains(where: result.error.contains) {
+      refusal = (result.error, .now + refusalPause)
+    }
+    return result
   }
 
   private var connectArguments: [String] {
