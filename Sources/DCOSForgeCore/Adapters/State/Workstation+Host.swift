@@ -64,7 +64,12 @@ extension Workstation {
     }
     // This is usually nil for users other than root, who cannot read qemu.conf.
     let logsToFiles = text("/etc/libvirt/qemu.conf")?.contains(/(?m)^\s*stdio_handler\s*=\s*.file/)
-    let backend = firewallBackend(in: text("/etc/libvirt/network.conf") ?? "") { !lacks($0) }
+    let network = text("/etc/libvirt/network.conf") ?? ""
+    let backend = network.firstMatch(of: /(?m)^\s*firewall_backend\s*=\s*.(\w+)/)?.1
+    // The default differs by distribution. libvirt takes the first installed backend of a list that
+    // its build also writes into a comment (network.conf.in, virNetworkLoadDriverConfig).
+    let fallback = network.firstMatch(of: /(?m)^#\s+\[([a-z, ]+)\]/)?.1.split { !$0.isLetter }
+      .first { !lacks($0 == "nftables" ? "nft" : String($0)) }
     let found: [HostDefect: Bool] = [
       .noQEMUImg: lacks("qemu-img"), .noDnsmasq: lacks("dnsmasq"),
       .noIptables: lacks("iptables"), .noNft: lacks("nft"),
@@ -72,22 +77,11 @@ extension Workstation {
       .noVirtlogd: logsToFiles == false && status("/run/libvirt/virtlogd-sock").st_mode == 0,
       .ufwEnabled: text("/etc/ufw/ufw.conf")?.contains(/(?m)^ENABLED=yes/) == true,
       .usesIptables: backend == "iptables", .usesNftables: backend == "nftables",
-      .dnsPortTaken: listens("tcp", 53),
+      .defaultsToIptables: fallback == "iptables", .dnsPortTaken: listens("tcp", 53),
       .dnsPortBound: ["udp", "tcp6", "udp6"].contains { listens($0, 53) },
       .dhcpPortBound: listens("udp", 67),
     ]
     return Set(found.filter(\.value).keys)
-  }
-
-  /// Returns the backend that `network.conf` sets, or else the first installed one of the defaults.
-  /// Those differ by distribution, and libvirt's build lists them in a comment of that file
-  /// (`network.conf.in`; `virNetworkLoadDriverConfig` makes the choice).
-  private static func firewallBackend(
-    in settings: String, isInstalled: (_ program: String) -> Bool
-  ) -> Substring? {
-    if let set = settings.firstMatch(of: /(?m)^\s*firewall_backend\s*=\s*.(\w+)/) { return set.1 }
-    let defaults = settings.firstMatch(of: /(?m)^#\s+\[([a-z, ]+)\]/)?.1.split { !$0.isLetter }
-    return defaults?.first { isInstalled($0 == "nftables" ? "nft" : String($0)) }
   }
 
   /// The device number of `/dev/net/tun`: major 10, minor 200.

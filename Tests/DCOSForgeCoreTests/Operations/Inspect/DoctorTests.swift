@@ -259,18 +259,16 @@ import Testing
 
   @Test(
     arguments: [
-      ("iptables, nftables", "#", ["iptables", "nft"], .usesIptables),
-      ("iptables, nftables", "#", ["nft"], .usesNftables),
-      ("iptables, nftables", "", ["iptables", "nft"], .usesNftables),
-      ("nftables, iptables", "#", ["iptables", "nft"], .usesNftables),
-      ("nftables, iptables", "#", ["iptables"], .usesIptables),
-      ("nftables, iptables", "#", [], nil), ("none", "#", ["iptables", "nft"], nil),
-    ] as [(String, String, [String], Workstation.HostDefect?)])
-  func firewallBackendIsTheConfiguredOneOrTheFirstInstalledDefault(
-    defaults: String, comment: String, programs: [String], backend: Workstation.HostDefect?
+      ("iptables, nftables", ["iptables", "nft"], true), ("iptables, nftables", ["nft"], false),
+      ("nftables, iptables", ["iptables", "nft"], false),
+      ("nftables, iptables", ["iptables"], true),
+      ("nftables, iptables", [], false), ("none", ["iptables", "nft"], false),
+    ])
+  func defaultFirewallBackendIsTheFirstListedOneThatIsInstalled(
+    listed: String, programs: [String], isIptables: Bool
   ) throws {
     let host = try DoctorEnvironment()
-    let settings = "#\n#     [\(defaults)]\n#\n\(comment)firewall_backend = \"nftables\"\n"
+    let settings = "#\n#     [\(listed)]\n#\n#firewall_backend = \"iptables\"\n"
     try host.write(Data(settings.utf8), to: "etc/libvirt/network.conf")
     for path in programs.map({ "usr/sbin/\($0)" }) {
       try host.write(Data(), to: path)
@@ -278,8 +276,7 @@ import Testing
         [.posixPermissions: 0o755], ofItemAtPath: host.scratch.file(path))
     }
     let found = Workstation.hostDefects(below: host.scratch.file("."))
-    #expect(
-      found.intersection([.usesIptables, .usesNftables]) == Set([backend].compactMap(\.self)))
+    #expect(found.contains(.defaultsToIptables) == isIptables && !found.contains(.usesIptables))
   }
 
   @Test func qemusGroupsIncludeThePrimaryGroupOfTheUserThatRunsIt() {
@@ -458,6 +455,22 @@ import Testing
     surroundings.workstation.interfaces["docker0"] = .init(isUp: true)
     let check = try surroundings.examine().first { $0.knownFault == "forwarding-dropped" }
     #expect(check?.state == state && check?.fix.contains("firewall_backend") != false)
+  }
+
+  /// libvirt chooses its backend when it starts, and the installed programs may change afterwards.
+  @Test(
+    arguments: [(nil, nil), ("table ip libvirt_network {\n}\n-P FORWARD DROP", .fail)]
+      as [(String?, HealthState?)])
+  func defaultOfIptablesExcusesDockerUnlessLibvirtsTableIsSeen(
+    rules: String?, state: HealthState?
+  ) throws {
+    var surroundings = try DoctorEnvironment()
+    surroundings.host.version = "QEMU 10.0.0, libvirt 11.3.0"
+    surroundings.workstation.hostDefects = [.defaultsToIptables]
+    surroundings.workstation.firewall = rules.map(Firewall.init)
+    surroundings.workstation.interfaces["docker0"] = .init(isUp: true)
+    let check = try surroundings.examine().first { $0.knownFault == "forwarding-dropped" }
+    #expect(check?.state == state)
   }
 
   @Test func kernelThatQEMUCannotReadFailsAndSuggestsSetfacl() throws {

@@ -61,7 +61,9 @@ extension Doctor {
     guard spec.network.mode != .bridge, !defects.contains(.usesIptables) else { return nil }
     let isNftables =
       workstation.firewall?.hasLibvirtTable == true || defects.contains(.usesNftables)
-    guard isNftables || !Self.isLibvirt(of: found.host, olderThan: [10, 4]) else { return nil }
+    let prefersIptables =
+      defects.contains(.defaultsToIptables) || Self.isLibvirt(of: found.host, olderThan: [10, 4])
+    guard isNftables || !prefersIptables else { return nil }
     let condition = isNftables ? "" : " if libvirt uses its nftables backend"
     guard let firewall = workstation.firewall else {
       let name = workstation.interfaces["docker0"] != nil ? "Docker" : "ufw"

@@ -32,6 +32,8 @@ package struct Workstation: Hashable, Sendable {
     case ufwEnabled
     /// The firewall backend that libvirt's network.conf selects.
     case usesIptables, usesNftables
+    /// Without a setting, libvirt would choose iptables if it started now.
+    case defaultsToIptables
   }
 
   package enum Program: String, CaseIterable, Sendable {
