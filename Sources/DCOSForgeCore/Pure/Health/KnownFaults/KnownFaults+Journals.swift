@@ -161,7 +161,9 @@ extension KnownFaults {
       signs: [
         .init(
           .journal(.otherUnits), "mesos-state.tar.gz: unexpected end of file",
-          "mesos-state.tar.gz: not in gzip format", "mesos-state.tar already exists")
+          "mesos-state.tar.gz: not in gzip format", "mesos-state.tar already exists",
+          // These name no file, but no other unit of dcos.target runs tar.
+          "tar: Unexpected EOF in archive", "tar: This does not look like a tar archive")
       ],
       cause: "a power loss has torn the file, which each run unpacks first",
       fix: "set it aside, and start the unit",
