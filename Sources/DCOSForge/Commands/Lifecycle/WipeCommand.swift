@@ -18,8 +18,9 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
       speeds up later VMs. No layer is used if the cluster file has a script that runs before the \
       prerequisites.
 
-      A wipe takes hold of a node only when it powers that node's VM off. If it is stopped \
-      earlier, the node stays as it is, and a drained agent returns to service.
+      A wipe takes hold of a node only when it powers that node's VM off, and of all its \
+      masters with the first. If it is stopped earlier, the node stays as it is, and a drained \
+      agent returns to service.
 
       The last step erases the old disks, data disks included. Until then, --undo returns the node \
       to them, unless that would do harm: a master cannot return once its replacement has joined \

@@ -9,6 +9,8 @@ package struct RunReport: Sendable {
   package var elapsed: Duration
   /// What the run actually destroyed or interrupted.
   package var losses: [Loss] = []
+  /// The nodes whose wipe the run has recorded, so that a later run finishes it.
+  package var held: Set<NodeName> = []
   /// The result of the run's health check, only if it found all nodes healthy.
   package var health: ClusterHealth?
 

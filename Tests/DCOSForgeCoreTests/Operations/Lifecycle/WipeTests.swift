@@ -165,11 +165,12 @@ import Testing
   @Test func aSummaryCallsANodeUnchangedOnlyIfItsWipeWasStoppedBeforeAnyChange() throws {
     let bench = try Bench.installed()
     let whole = try bench.wipe(["lxb001"])
-    func result(stoppedAt kind: StepKind, isRunning: Bool = false, losses: [Loss] = []) throws
+    func result(stoppedAt kind: StepKind, isRunning: Bool = false, isHeld: Bool = false) throws
       -> String
     {
       var report = whole
-      report.losses = losses
+      report.losses = []
+      if !isHeld { report.held = [] }
       let first = try #require(report.records.firstIndex { $0.step.id.kind == kind })
       for index in report.records.indices[first...] {
         let start = report.records[index].started
@@ -180,7 +181,7 @@ import Testing
     }
     #expect(try result(stoppedAt: .drain).hasSuffix("stopped before drain, unchanged"))
     #expect(try result(stoppedAt: .drain, isRunning: true).hasSuffix("stopped during drain"))
-    #expect(try result(stoppedAt: .drain, losses: whole.losses).hasSuffix("stopped before drain"))
+    #expect(try result(stoppedAt: .drain, isHeld: true).hasSuffix("stopped before drain"))
     #expect(try result(stoppedAt: .machine).hasSuffix("stopped before machine"))
   }
 

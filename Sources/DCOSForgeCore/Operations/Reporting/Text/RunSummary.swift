@@ -77,12 +77,12 @@ package struct RunSummary: Sendable {
       case .stopped:
         let kind = record.step.id.kind.rawValue
         guard record.hasNotStarted else { return "stopped during \(kind)" }
-        // The run's losses count too, because removing one master commits the wipe of all.
+        // A wipe takes hold of all its masters at once, so also of those that it has not reached.
         let isUnchanged = own.allSatisfy { record in
           if case .unchanged = record.outcome { true } else { record.hasNotStarted }
         }
         return "stopped before \(kind)"
-          + (isUnchanged && report.losses.isEmpty ? ", unchanged" : "")
+          + (isUnchanged && !report.held.contains(node) ? ", unchanged" : "")
       case .changed(let text) where record.step.id.kind == .adopt: return text
       case .changed, .unchanged, .failed: continue
       }

@@ -64,7 +64,7 @@ struct PlanRunner: Sendable {
   func execute(
     _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
   ) async throws(ForgeError) -> RunReport {
-    let (first, held) = try await executeOnce(prepared, within: consent, show: show)
+    let first = try await executeOnce(prepared, within: consent, show: show)
     let isOutdated = first.records.contains { $0.failure?.disposition == .replan }
     // A `snapshot` command is not planned and run a second time, so that a snapshot is never taken
     // or reverted twice.
@@ -72,11 +72,12 @@ struct PlanRunner: Sendable {
       return first
     }
     var workflow = prepared.workflow
-    workflow.replacement.committed.formUnion(held)
-    if !held.isEmpty { workflow.wanted.keys = try delegate.nextKeys(past: [:]) }
-    var (second, _) = try await executeOnce(
+    workflow.replacement.committed.formUnion(first.held)
+    if !first.held.isEmpty { workflow.wanted.keys = try delegate.nextKeys(past: [:]) }
+    var second = try await executeOnce(
       try await workflow.prepare(), within: consent, show: show)
     second.losses = first.losses + second.losses
+    second.held.formUnion(first.held)
     return second
   }
 
@@ -98,7 +99,7 @@ struct PlanRunner: Sendable {
   /// Runs the steps, and returns their report and the nodes whose wipe they committed.
   private func executeOnce(
     _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void
-  ) async throws(ForgeError) -> (RunReport, held: Set<NodeName>) {
+  ) async throws(ForgeError) -> RunReport {
     let plan = prepared.plan
     try await check(prepared, within: consent)
     delegate.show(consent.unseen(among: plan.losses))
@@ -119,7 +120,8 @@ struct PlanRunner: Sendable {
     show(plan)
     var report = await runSteps(of: running, committing: commit)
     report.records += await reactivateUntouchedAgents(after: report, of: prepared, show: show)
-    return (report, commit.nodes)
+    report.held = commit.nodes
+    return report
   }
 
   /// Reactivates the agents that a stopped or failed wipe drained but did not get to wipe. If the
