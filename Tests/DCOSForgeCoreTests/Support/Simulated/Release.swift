@@ -11,8 +11,10 @@ import Testing
 
 /// A published commit whose state and output are recorded under `Released/Recorded/`.
 struct Release: CustomStringConvertible, Sendable {
-  static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516", "a1ae0ba"]
-    .map(Release.init)
+  static let all = [
+    "96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516", "a1ae0ba", "2680083",
+  ]
+  .map(Release.init)
   /// The releases that support data disks, `backup` and `import`.
   static let sinceFormat3 = Array(all.dropFirst(2))
   /// The releases whose backups include the overlay network's log.
