@@ -123,6 +123,20 @@ import Testing
     #expect(piece == nil && file == nil)
   }
 
+  @Test(arguments: [1, 7, 100])
+  func downloadIsIntactDespiteWarningsAndHoweverItIsSplit(chunkSize: Int) throws {
+    let sent = Array("3 644\nabc\(SHA256Sum(hashing: Array("abc".utf8)))".utf8)
+    var incoming = IncomingFile()
+    var content: [UInt8] = []
+    for start in stride(from: 0, to: sent.count, by: chunkSize) {
+      let chunk = Array(sent[start...].prefix(chunkSize))
+      content += try incoming.take(.standardOutput(chunk))?.1 ?? []
+      _ = try incoming.take(.standardError(Array("sudo: unable to resolve host n1\n".utf8)))
+    }
+    let isIntact = incoming.isIntact
+    #expect(isIntact && content == Array("abc".utf8))
+  }
+
   @Test func copyProgressShowsCorrectFiguresForTheLargestAllowedFileSize() {
     let size = NodeNumbers.Size.range.upperBound
     #expect(

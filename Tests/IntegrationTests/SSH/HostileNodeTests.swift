@@ -93,6 +93,14 @@ extension SSHServerTests {
       return (error, count.withLock { $0 })
     }
 
+    @Test func downloadComparesTheChecksumThatFollowsTheContent() async throws {
+      let sum = SHA256Sum(hashing: Array("abc".utf8))
+      for content in ["abd\(sum)", "ab\(sum)", "abc"] {
+        let (error, _) = try await download("echo '3 644'; printf \(content); mark 0")
+        #expect(error?.observed == "the file changed while being read", "\(content)")
+      }
+    }
+
     @Test func downloadFailsWhenNodeExceedsOrOmitsAnnouncedSize() async throws {
       let (long, came) = try await download("echo '100000 644'; yes")
       #expect(came <= 100_000)

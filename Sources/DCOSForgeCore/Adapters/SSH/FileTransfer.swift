@@ -58,9 +58,10 @@ private enum Transfer {
     sync -- "$d" 2>/dev/null || sync
     """
 
-  /// A script that prints a line with a regular file's size and mode, then its content, and the
-  /// SHA-256 to standard error. A growing file is read only up to its initial size. A file that
-  /// reports no size, as in `/proc`, may differ between two reads, so it has no checksum.
+  /// A script that prints a line with a regular file's size and mode, then its content, and then
+  /// the SHA-256. Standard error carries none of these, because sudo may print warnings there. A
+  /// growing file is read only up to its initial size. A file that reports no size, as in `/proc`,
+  /// may differ between two reads, so it has no checksum.
   static let send = """
     [ ! -d "$1" ] || { echo "it is a directory" >&2; exit \(ExitCode.directory); }
     about=$(stat -L -c '%s %a' -- "$1") || exit 1
@@ -69,7 +70,7 @@ private enum Transfer {
     echo "$about"
     if [ "$size" -eq 0 ]; then exec cat -- "$1"; fi
     head -c "$size" -- "$1" || exit 1
-    sum=$(head -c "$size" -- "$1" | sha256sum) && echo "${sum%% *}" >&2
+    sum=$(head -c "$size" -- "$1" | sha256sum) && printf %s "${sum%% *}"
     """
 }
 
@@ -128,13 +129,13 @@ extension CommandChannel {
       guard let (file, piece) = taken else { return }
       try receive(file, piece)
     }
-    let (came, sum, said) = incoming.withLock { ($0.file, $0.sum, $0.said) }
+    let (came, isIntact, said) = incoming.withLock { ($0.file, $0.isIntact, $0.said) }
     guard outcome.status == .exited(0), let file = came else {
       var error = refuse(said.isEmpty ? "\(outcome.status)" : said, .afterFix)
       if outcome.status == .exited(Transfer.ExitCode.directory) { error.code = .isDirectory }
       throw error
     }
-    guard file.size == 0 || sum == said else {
+    guard file.size == 0 || isIntact else {
       throw refuse("the file changed while being read", .retry)
     }
     return file
@@ -150,18 +151,21 @@ struct IncomingFile: ~Copyable {
   private static let standardErrorLimit = 4096
   /// The limit on the header line with the file's size and mode, in bytes.
   private static let headLimit = 64
+  /// The length of a SHA-256 in hexadecimal.
+  private static let sumLength = 64
   /// The byte limit for a file that reports a size of 0, as those in `/proc` and `/sys` do.
   static let unsizedLimit: Int64 = 16 << 20
 
   private(set) var file: RemoteFile?
   private var head: [UInt8] = []
+  private var announcedSum: [UInt8] = []
   private var errors: [UInt8] = []
   private var hash = SHA256()
   private var count: Int64 = 0
 
-  /// The end of standard error, which after a successful transfer is the file's checksum.
+  /// The end of standard error.
   var said: String { SSHErrors.oneLine(String(decoding: errors, as: UTF8.self)) }
-  var sum: String { SHA256Sum(hash).description }
+  var isIntact: Bool { announcedSum.elementsEqual(SHA256Sum(hash).description.utf8) }
 
   /// Consumes a chunk, and returns the file's attributes with any content that the chunk has.
   mutating func take(_ chunk: OutputChunk) throws(Refusal) -> (RemoteFile, [UInt8])? {
@@ -184,22 +188,28 @@ struct IncomingFile: ~Copyable {
       self.file = file
       let piece = Array(head[(end + 1)...])
       head = []
-      return piece.isEmpty ? nil : try take(piece, of: file)
+      return try take(piece, of: file)
     }
   }
 
   private mutating func take(
-    _ piece: [UInt8], of file: RemoteFile
-  ) throws(Refusal) -> (RemoteFile, [UInt8]) {
+    _ bytes: [UInt8], of file: RemoteFile
+  ) throws(Refusal) -> (RemoteFile, [UInt8])? {
+    var piece = bytes
+    let room = Int((file.size == 0 ? Self.unsizedLimit : file.size) - count)
+    if piece.count > room {
+      announcedSum += piece[room...]
+      piece.removeSubrange(room...)
+    }
     count += Int64(piece.count)
-    guard count <= (file.size == 0 ? Self.unsizedLimit : file.size) else {
+    guard announcedSum.count <= (file.size == 0 ? 0 : Self.sumLength) else {
       throw Refusal(
         reason: file.size == 0
           ? "the file reports no size and is larger than \(Self.unsizedLimit >> 20) MiB"
           : "the node sent more than the announced \(file.size) bytes")
     }
     hash.update(piece.span)
-    return (file, piece)
+    return piece.isEmpty ? nil : (file, piece)
   }
 
   private static let missingHeader = Refusal(
