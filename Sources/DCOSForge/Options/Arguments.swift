@@ -16,6 +16,14 @@ extension Wait.Goal: ExpressibleByArgument {}
 
 extension String {
   var asPath: String { expandingHome(ProcessInfo.processInfo.environment) }
+
+  /// Returns the path of a file that cannot be a stream. Other programs take `-` for one.
+  func asFilePath() throws(ForgeError) -> String {
+    guard self == "-" else { return asPath }
+    throw ForgeError(
+      .configuration, "- is not accepted here: this command cannot use standard input or output",
+      next: [.external(.changeArguments, "name a file; for one that is called -, write ./-")])
+  }
 }
 
 /// A supported DC/OS version.

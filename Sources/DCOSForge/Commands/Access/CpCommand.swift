@@ -45,6 +45,7 @@ struct CpCommand: AsyncParsableCommand {
   var destination: String
 
   func run() async throws {
+    let places = (CopyPlace(try source.asFilePath()), CopyPlace(try destination.asFilePath()))
     let session = try self.session.open().limited(to: timeout.duration)
     let copy = Copy(session.spec, keys: session.keys, context: try session.context())
     let line = ProgressLine(clock: session.clock)
@@ -53,7 +54,7 @@ struct CpCommand: AsyncParsableCommand {
     let results: [Result<Copy.Copied, ForgeError>]
     let timeout = timeout.duration
     defer { line.clear() }
-    switch (CopyPlace(source.asPath), CopyPlace(destination.asPath)) {
+    switch places {
     case (.local(let path), .nodes(let set, let target)):
       nodes = try await chosen(set, of: session)
       results = try await withInterrupts { [nodes, recursive] in

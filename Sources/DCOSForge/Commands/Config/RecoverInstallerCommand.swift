@@ -53,7 +53,7 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
     let session = try self.session.open()
     let source = session.spec.dcos.installer
     let configured = source.isRemote ? nil : Artifacts.localPath(source)
-    let path = file?.asPath ?? configured ?? "dcos_generate_config.sh"
+    let path = try file?.asFilePath() ?? configured ?? "dcos_generate_config.sh"
     let progress = DownloadProgress(clock: session.clock)
     defer { progress.end() }
     var recovery = RecoverInstaller(

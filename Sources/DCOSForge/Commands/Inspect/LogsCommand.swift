@@ -83,7 +83,7 @@ struct LogsCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    if let bundle { return try await writeBundle(session, into: bundle.asPath) }
+    if let bundle { return try await writeBundle(session, into: bundle.asFilePath()) }
     let nodes = try await chosen(session)
     let query = try query(session)
     let logs = Logs(

@@ -26,7 +26,7 @@ struct ReportCommand: AsyncParsableCommand {
 
   func run() async throws {
     let path = try await place.open().limited(to: reading.nodeTimeout?.duration).writeReport(
-      to: file?.asPath, nodeTimeout: reading.nodeTimeout?.duration)
+      to: file?.asFilePath(), nodeTimeout: reading.nodeTimeout?.duration)
     Console.standard.printResult(path)
   }
 }

@@ -148,7 +148,7 @@ struct RehearseCommand: AsyncParsableCommand {
     if let report {
       let page = ClusterPage(
         spec, diagnosis, history, at: time, without: Redaction(), isSimulated: true)
-      Console.standard.printNote("Report: \(try page.write(to: report.asPath))")
+      Console.standard.printNote("Report: \(try page.write(to: report.asFilePath()))")
     }
     return simulationRun
   }
