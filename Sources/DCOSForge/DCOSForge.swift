@@ -125,7 +125,11 @@ struct DCOSForge: AsyncParsableCommand {
         }
       options.isRoot = geteuid() == 0
       options.packageManager = Workstation.packageManager()
-      return await AdvisedOptions.$current.withValue(options) { await run(command) }
+      return await AdvisedOptions.$current.withValue(options) {
+        await LocalFile.$warn.withValue({ Console.standard.printNote("warning: \($0)") }) {
+          await run(command)
+        }
+      }
     } catch {
       guard exitCode(for: error) == .validationFailure else { return report(error) }
       return report(UnknownCommand.error(in: CommandLine.arguments.dropFirst()) ?? error)

@@ -2,6 +2,7 @@ import ArgumentParser
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting
+import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 
@@ -31,7 +32,7 @@ struct ExportCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    let target = try ExportDirectory(directory.asPath, force: force)
+    let target = try ExportDirectory(directory.asFilePath(), force: force)
     let masters = MasterQueries(session.spec, keys: session.keys, context: try session.context())
     let workloads = try await masters.workloads()
     let copies = try target.write(workloads)
@@ -43,7 +44,10 @@ struct ExportCommand: AsyncParsableCommand {
       let text = ExportText(workloads, directory: target.path)
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     }
-    Console.standard.printNote(ExportText.secretsNote)
+    if let first = workloads.definitions.first {
+      let mode = LocalFile.mode(of: "\(target.path)/\(first.path)")
+      Console.standard.printNote("note: the files may contain secrets, and have mode \(mode)")
+    }
     let missing = workloads.failures.map { "\($0.key.plural) were not exported: \($0.value)" }
     guard missing.isEmpty else {
       throw ForgeError(

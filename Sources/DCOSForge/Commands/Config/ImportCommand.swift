@@ -5,6 +5,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSSH
+import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 import FoundationEssentials
@@ -118,7 +119,8 @@ struct ImportCommand: AsyncParsableCommand {
     Console.standard.printNote(
       (text.warnings.map { "warning: \($0)" } + [
         changed.isEmpty ? "No file has changed." : "Wrote \(changed.joined(separator: ", ")).",
-        "\(paths[0]) holds the configuration's secrets and has mode 0600.",
+        "\(paths[0]) holds the configuration's secrets and has mode "
+          + "\(LocalFile.mode(of: paths[0])).",
       ] + Self.recoveryNote(cluster, spec) + [
         "Nothing was changed on the nodes. Next: \(cluster.nextCommand)"
       ]).joined(separator: "\n"))

@@ -47,19 +47,34 @@ package final class AtomicFile: Sendable {
     }
   }
 
-  /// Renames the file into place with `mode` less the umask, and returns the bytes written.
+  /// Renames the file into place with `mode` less the umask, flushes it and its directory, and
+  /// returns the bytes written. If the file system keeps another mode, that is a warning.
   @discardableResult
   package func finish(mode: UInt16) throws(ForgeError) -> Int64 {
+    let mode = mode_t(mode & 0o777) & ~Self.mask
+    // Some shares refuse this and others ignore it, so only the mode that is read back counts.
+    fchmod(file.rawValue, mode)
     do {
-      guard fchmod(file.rawValue, mode_t(mode & 0o777) & ~Self.mask) == 0 else {
-        throw Errno(rawValue: errno)
-      }
+      try LocalFile.flush(file.rawValue, path)
       try close()
       guard unsafe rename(temporary, target) == 0 else { throw Errno(rawValue: errno) }
     } catch {
       throw Self.fault(path, "\(error)")
     }
+    try LocalFile.flushEntry(of: target)
+    LocalFile.check(target, hasMode: mode)
     return written.withLock { $0 }
+  }
+
+  /// Finishes a large file on another thread, so that flushing it cannot delay the lease's renewal.
+  package func finishOffPool(mode: UInt16) async throws(ForgeError) {
+    let warn = LocalFile.warn
+    let outcome = try await blocking {
+      LocalFile.$warn.withValue(warn) {
+        Result { () throws(ForgeError) in try self.finish(mode: mode) }
+      }
+    }
+    _ = try outcome.get()
   }
 
   /// Removes the temporary file. This has no effect after ``finish(mode:)``.

@@ -11,9 +11,6 @@ package struct ExportText: Sendable {
     self.directory = directory
   }
 
-  package static let secretsNote =
-    "note: the files may contain secrets, so they have mode 0600 and their directories 0700"
-
   package var lines: [String] {
     let counts = Workload.Kind.allCases.filter { workloads.failures[$0] == nil }.map { kind in
       workloads.definitions.filter { $0.kind == kind }.count.of(kind.rawValue)

@@ -48,7 +48,7 @@ package struct ExportDirectory: Sendable {
         throw Self.failure(directory, "symlink or wrong file type")
       }
       guard unsafe chmod(directory, 0o700) == 0 else {
-        throw Self.failure(directory, Errno(rawValue: errno).description)
+        throw Self.failure(directory, "cannot set mode 0700: \(Errno(rawValue: errno))")
       }
       let names = try Self.names(in: directory)
       var stale = Set(names.filter { $0.hasSuffix(".json") }.map { "\(directory)/\($0)" })
