@@ -80,3 +80,18 @@ tests:
             exp_annotations:
               summary: The DC/OS cluster a would not survive the loss of a master.
               description: Do not restart a master. Run dcosforge status to see why.
+  - interval: 1m
+    input_series:
+      - {series: 'dcosforge_last_backup_timestamp_seconds{cluster="a"}', values: 0x1620}
+      - {series: 'dcosforge_last_backup_timestamp_seconds{cluster="b"}', values: 0x1440 86400x180}
+    alert_rule_test:
+      - alertname: DCOSBackupOld
+        eval_time: 26h
+        exp_alerts: []
+      - alertname: DCOSBackupOld
+        eval_time: 27h
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: a}
+            exp_annotations:
+              summary: The DC/OS cluster a has had no good backup for over a day.
+              description: Run dcosforge backup to see why, and check the job that should run it.

@@ -68,6 +68,14 @@ groups:
         annotations:
           summary: "{{ $labels.node }} in {{ $labels.cluster }} takes {{ $value }} s to respond."
           description: The node's CPUs or disk are overloaded.
+      # For nightly backups: a day, and two hours to wait for the lock and to run.
+      - alert: DCOSBackupOld
+        expr: time() - dcosforge_last_backup_timestamp_seconds > 26 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The DC/OS cluster {{ $labels.cluster }} has had no good backup for over a day.
+          description: Run dcosforge backup to see why, and check the job that should run it.
       - alert: DCOSReadingOld
         expr: time() - dcosforge_read_timestamp_seconds > 600
         labels: {severity: warning}

@@ -38,10 +38,10 @@ import Testing
     #expect(asked.count == 3 && asked.allSatisfy(printed.contains))
   }
 
-  @Test func dashboardIsValidJSONWithNinePanels() throws {
+  @Test func dashboardIsValidJSONWithTenPanels() throws {
     let data = try Data(contentsOf: URL(filePath: Self.directory + "dashboard.json"))
     let dashboard = try #require(
       try JSONSerialization.jsonObject(with: data) as? [String: Any])
-    #expect((dashboard["panels"] as? [Any])?.count == 9)
+    #expect((dashboard["panels"] as? [Any])?.count == 10)
   }
 }

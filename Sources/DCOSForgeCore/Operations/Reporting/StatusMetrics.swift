@@ -9,13 +9,17 @@ package struct StatusMetrics: Sendable {
   private let cluster: String
   private let health: ClusterHealth
   private let time: Int64
+  private let lastBackup: Int64?
   private let toleratesMasterFailure: Bool
 
-  /// Creates the metrics for a reading at `time`, in milliseconds since the Unix epoch.
-  package init(_ spec: ClusterSpec, _ health: ClusterHealth, at time: Int64) {
+  /// Creates the metrics for a reading at `time`. Both times are in Unix milliseconds.
+  package init(
+    _ spec: ClusterSpec, _ health: ClusterHealth, at time: Int64, lastBackup: Int64? = nil
+  ) {
     cluster = spec.name
     self.health = health
     self.time = time
+    self.lastBackup = lastBackup
     toleratesMasterFailure = health.singlePointOfFailure(of: spec) == nil
   }
 
@@ -55,6 +59,10 @@ package struct StatusMetrics: Sendable {
         "dcosforge_master_failure_tolerated",
         "Whether every quorum would survive the loss of any one master.",
         [([], toleratesMasterFailure ? 1 : 0)])
+      + metric(
+        "dcosforge_last_backup_timestamp_seconds",
+        "Unix time at which the last good backup began, or 0 if there was none.",
+        [([], Double(lastBackup ?? 0) / 1000)])
       + metric(
         "dcosforge_read_timestamp_seconds", "Unix time at which the status was read.",
         [([], Double(time) / 1000)])

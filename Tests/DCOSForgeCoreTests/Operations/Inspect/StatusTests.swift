@@ -256,7 +256,7 @@ import Testing
     let cluster = try up(35)
     cluster.plant(.componentFails(Samples.name("lxb001"), .docker))
     let health = try read(cluster)
-    let text = StatusMetrics(Samples.spec, health, at: 1_700_000_000_500).text
+    let text = StatusMetrics(Samples.spec, health, at: 1_700_000_000_500, lastBackup: 2500).text
     let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
     #expect(lines.last == "")
     // Each Prometheus metric's TYPE line must appear once, before its samples, and no sample may
@@ -278,6 +278,7 @@ import Testing
       #expect(seen.insert(parts[0]).inserted)
     }
     #expect(Set(declared).count == declared.count)
+    #expect(text.contains("_last_backup_timestamp_seconds{cluster=\"\(Samples.spec.name)\"} 2.5"))
     #expect(
       text.contains(#"node="lxb001",role="agent",component="docker"} 3.0"#), "\(text.prefix(3000))")
     #expect(
