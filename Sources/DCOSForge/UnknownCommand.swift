@@ -25,6 +25,8 @@ enum UnknownCommand {
       $0.configuration.commandName == word || $0.configuration.aliases.contains(word)
     }
     if let known { return error(in: arguments.dropFirst(), of: known, named: "\(path) \(word)") }
+    // Any other word after `backup` is the name of its archive.
+    guard parent != BackupCommand.self else { return nil }
     let names = commands.compactMap { $0.configuration.commandName }
     var meant = synonyms[word, default: []].filter(names.contains)
     if meant.isEmpty, let near = nearest(to: word, among: names) { meant = [near] }

@@ -95,6 +95,19 @@ import Testing
     #expect(try !box.names(in: "var/lib").contains("dcosforge"))
   }
 
+  @Test func backupNeedsNoRoomForTheSnapshotsAndLogsThatItDoesNotCopy() async throws {
+    try node.program(
+      "usr/local/sbin/df",
+      """
+      case $1$2 in -Pk/run*) free=0 ;; *) free=\((256 + 4) << 10) ;; esac
+      printf 'head\\nfs 9999 9 %s 9%% /\\n' $free
+      """)
+    try await box.shell("fallocate -l 3M $l/log.100000001")
+    #expect(try await BackupArchive.read(try await box.archive()).unverified.isEmpty)
+    try await box.shell("fallocate -l 3M $l/log.200000001")
+    await expectError(.step, "not enough space for the backup") { try await box.archive() }
+  }
+
   @Test func backupOmitsEtcdWhenItsUnitConditionIsFalse() async throws {
     try node.write("var/stub/down", "10.1.1.49:2379")
     await expectError(.step, "no etcd member is in a quorum") { try await box.archive() }

@@ -82,6 +82,9 @@ import Testing
     }
     for child in command["subcommands"] as? [[String: Any]] ?? [] {
       let names = [child["commandName"] as? String ?? ""] + (child["aliases"] as? [String] ?? [])
+      if names[0] == command["defaultSubcommand"] as? String {
+        facts.formUnion(options(of: child, words))
+      }
       for name in names {
         facts.formUnion(options(of: child, "\(words) \(name)") + ["command\(words) \(name)"])
       }

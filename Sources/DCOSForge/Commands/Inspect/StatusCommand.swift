@@ -109,7 +109,9 @@ struct StatusCommand: AsyncParsableCommand {
       guard watch != nil else { return Console.standard.printDocument(record) }
       Console.standard.printData(try record.lineJSON())
     case .prometheus:
-      Console.standard.printData(StatusMetrics(session.spec, health, at: now).text)
+      let backup = BackupCatalog(session.stateDirectory).lastGoodTime
+      let metrics = StatusMetrics(session.spec, health, at: now, lastBackup: backup)
+      Console.standard.printData(metrics.text)
     }
   }
 }

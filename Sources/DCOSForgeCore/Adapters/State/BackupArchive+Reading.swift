@@ -98,6 +98,7 @@ extension BackupArchive {
     archive.packages = contents.text(of: "packages")
     archive.unpackedSize = ByteCount(bytes: contents.size)
     archive.created = manifest?.created
+    archive.lastZxid = contents.zooKeeper.lastZxid
     archive.hasUsers = contents.sums["iam.sql"] != nil
     archive.hasEtcd = contents.sums["etcd.db"] != nil
     archive.hasOverlay = contents.sums.keys.contains { $0.hasPrefix("overlay_replicated_log/") }

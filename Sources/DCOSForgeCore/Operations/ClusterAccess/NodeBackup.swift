@@ -9,6 +9,19 @@ import Glibc
 
 /// A backup that is created on a node and downloaded, without stopping any service.
 package struct NodeBackup: Sendable {
+  /// A verified archive of the masters' data.
+  package struct Saved: Sendable {
+    package var master: NodeSpec
+    package var archive: BackupArchive
+    /// Why a master's ZooKeeper may lose data if it restarted. The archive has those data.
+    package var danger: ForgeError?
+  }
+
+  private static let newSnapshot = Remedy.run(
+    ["backup", "--new-snapshot"], to: "have ZooKeeper rewrite its files from memory")
+  private static let noRestart =
+    "do not restart ZooKeeper or its master first: it would lose what its files lack"
+
   private let spec: ClusterSpec
   private let connections: NodeConnections
 
@@ -19,7 +32,10 @@ package struct NodeBackup: Sendable {
 
   /// Returns the masters to back up from: the ZooKeeper followers, then the busier leader. A master
   /// whose ZooKeeper is not serving is omitted, because its data may be stale.
-  package func sources() async throws(ForgeError) -> [NodeSpec] {
+  package func sources() async throws(ForgeError) -> [NodeSpec] { try await survey().sources }
+
+  private func survey() async throws(ForgeError) -> (sources: [NodeSpec], committed: CommittedZxid)
+  {
     let masters = spec.nodes(.master)
     let round = await connections.readQuorum(masters)
     if let failure = round.scriptFailure { throw failure }
@@ -27,7 +43,8 @@ package struct NodeBackup: Sendable {
     let sources =
       masters.filter { standings[$0.name] == .follows }
       + masters.filter { standings[$0.name] == .leads }
-    guard sources.isEmpty else { return sources }
+    let responses = round.readings.values.compactMap { try? $0.get() }.flatMap(\.servers.values)
+    guard sources.isEmpty else { return (sources, CommittedZxid(responses)) }
     let failures = round.failures.map(\.description)
     throw ForgeError(
       .refused, "no master's ZooKeeper is \(failures.isEmpty ? "" : "known to be ")serving",
@@ -35,22 +52,33 @@ package struct NodeBackup: Sendable {
       next: [.repair], note: "a backup needs the quorum", disposition: .retry)
   }
 
-  /// Reads a downloaded archive to verify it. A corrupt one is renamed to end in `.corrupt`.
+  /// Reads a downloaded archive to verify it. One that is corrupt, or lacks what was `committed`,
+  /// is renamed to end in `.corrupt`.
   static func verify(
-    _ path: String, of master: NodeName
+    _ path: String, of master: NodeName, holding committed: CommittedZxid? = nil
   ) async throws(ForgeError) -> BackupArchive {
+    let archive: BackupArchive
     do throws(ForgeError) {
-      return try await BackupArchive.read(path)
+      archive = try await BackupArchive.read(path)
     } catch  where error.code == .backupCorrupt {
-      let renamedPath = corruptPath(path, of: master)
-      let kept = unsafe rename(path, renamedPath) == 0 ? renamedPath : path
-      throw ForgeError(
-        .step, "the backup is corrupt", on: "\(master)", observed: error.observed,
-        next: [.retry()], note: "it is kept as \(kept)", disposition: .retry,
-        code: error.code)
+      throw reject(path, of: master, as: "corrupt", error.observed)
     } catch {
       throw error.addingAdvice("the archive is kept, but is not verified")
     }
+    guard !archive.unverified.contains(.zooKeeper),
+      let shortfall = committed?.shortfall(ofDataEndingAt: archive.lastZxid)
+    else { return archive }
+    throw reject(path, of: master, as: "incomplete", shortfall)
+  }
+
+  private static func reject(
+    _ path: String, of master: NodeName, as verdict: String, _ observed: String
+  ) -> ForgeError {
+    let renamedPath = corruptPath(path, of: master)
+    let kept = unsafe rename(path, renamedPath) == 0 ? renamedPath : path
+    return ForgeError(
+      .step, "the backup is \(verdict)", on: "\(master)", observed: observed,
+      next: [.retry()], note: "it is kept as \(kept)", disposition: .retry, code: .backupCorrupt)
   }
 
   private static func corruptPath(_ path: String, of master: NodeName) -> String {
@@ -61,22 +89,24 @@ package struct NodeBackup: Sendable {
   /// ZooKeeper snapshots, which ZooKeeper would fall back on.
   static func verified(
     _ request: BackupRequest, at path: String, of master: NodeName,
+    holding committed: CommittedZxid? = nil,
     save: (BackupRequest) async throws(ForgeError) -> BackupReport
   ) async throws(ForgeError) -> BackupArchive {
     guard try await save(request).hasOlderSnapshots else {
-      return try await verify(path, of: master)
+      return try await verify(path, of: master, holding: committed)
     }
     var superseded: String?
     do throws(ForgeError) {
-      let archive = try await verify(path, of: master)
+      let archive = try await verify(path, of: master, holding: committed)
       guard archive.unverified.contains(.zooKeeper) else { return archive }
     } catch  where error.code == .backupCorrupt {
       superseded = corruptPath(path, of: master)
     }
     var request = request
     request.includesOlderSnapshots = true
+    request.needsNewSnapshot = false
     _ = try await save(request)
-    let archive = try await verify(path, of: master)
+    let archive = try await verify(path, of: master, holding: committed)
     if let superseded { _ = unsafe unlink(superseded) }
     return archive
   }
@@ -95,20 +125,69 @@ package struct NodeBackup: Sendable {
     try await save(request(for: node, includingData: includingData), on: node, to: path)
   }
 
-  /// Saves and verifies a master's data. If `isPartial`, a database that is down is left out.
+  /// Saves everything that the masters have committed so far, from the first master whose archive
+  /// passes verification. With `allowsPartial`, a database is left out if no master can dump it.
   package func saveVerified(
-    _ master: NodeSpec, isPartial: Bool = false, to path: String,
-    progress: (String) -> Void = { _ in }
-  ) async throws(ForgeError) -> BackupArchive {
-    var request = request(for: master, includingData: true)
-    request.isPartial = isPartial
-    return try await Self.verified(request, at: path, of: master.name) {
+    to path: (NodeName) -> String, allowsPartial: Bool = false, needsNewSnapshot: Bool = false,
+    progress: (String) -> Void
+  ) async throws(ForgeError) -> Saved {
+    let (sources, committed) = try await survey()
+    var failures: [ForgeError] = []
+    var rejected: [String] = []
+    var candidates = sources.map { (master: $0, isPartial: false) }[...]
+    while let (master, isPartial) = candidates.popFirst() {
+      progress("Backing up on \(master.name)\(isPartial ? ", without what is down" : "") …")
+      var request = request(for: master, includingData: true)
+      request.isPartial = isPartial
+      request.needsNewSnapshot = needsNewSnapshot && !isPartial
+      do throws(ForgeError) {
+        var saved = try await saveVerified(
+          request, on: master, to: path(master.name), holding: committed, progress: progress)
+        for path in rejected { _ = unsafe unlink(path) }
+        if let damage = failures.first(where: { $0.code == .backupCorrupt }) {
+          saved.danger = ForgeError(
+            .step, "its data failed verification, so those of \(master.name) were saved",
+            on: damage.subject, observed: damage.observed, next: [Self.newSnapshot],
+            note: Self.noRestart)
+        }
+        return saved
+      } catch  where [.step, .unreachable, .timeout].contains(error.category) {
+        progress("\(error)")
+        failures.append(error)
+        if error.code == .backupCorrupt {
+          rejected.append(Self.corruptPath(path(master.name), of: master.name))
+        } else if error.code == .databaseDown, allowsPartial, !isPartial {
+          candidates.append((master, true))
+        }
+      }
+    }
+    var error = failures[failures.count - 1]
+    error.observed = failures.map(\.description).joined(separator: "\n")
+    error.summary = "the backup failed on every master"
+    error.subject = ""
+    guard !rejected.isEmpty else { throw error }
+    if !needsNewSnapshot { error.next = [Self.newSnapshot] }
+    throw error.addingAdvice(Self.noRestart)
+  }
+
+  private func saveVerified(
+    _ request: BackupRequest, on master: NodeSpec, to path: String,
+    holding committed: CommittedZxid, progress: (String) -> Void
+  ) async throws(ForgeError) -> Saved {
+    var hasDeletedLog = false
+    let archive = try await Self.verified(request, at: path, of: master.name, holding: committed) {
       (request) async throws(ForgeError) in
+      if request.needsNewSnapshot { progress("Waiting for ZooKeeper to take a snapshot …") }
       if request.includesOlderSnapshots { progress("Retrying with ZooKeeper's older snapshots …") }
       let report = try await save(request, on: master, to: path)
+      hasDeletedLog = report.hasDeletedLog
       progress("Verifying \(path) …")
       return report
     }
+    let danger = ForgeError(
+      .step, "ZooKeeper writes to a transaction log that was deleted", on: "\(master.name)",
+      observed: "the backup contains that log", next: [Self.newSnapshot], note: Self.noRestart)
+    return Saved(master: master, archive: archive, danger: hasDeletedLog ? danger : nil)
   }
 
   /// Returns an archive of a master whose services are stopped. If `path` is nil, it is only kept
@@ -177,6 +256,6 @@ package struct NodeBackup: Sendable {
       throw ForgeError(
         .step, "backup checksum mismatch", on: node.name.description, disposition: .retry)
     }
-    _ = try file?.finish(mode: 0o600)
+    try await file?.finishOffPool(mode: 0o600)
   }
 }

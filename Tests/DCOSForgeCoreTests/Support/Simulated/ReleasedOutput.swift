@@ -28,7 +28,7 @@ enum ReleasedOutput {
     return [
       "import": ImportRecord(Samples.spec, found, files: []),
       "export": ExportRecord(Samples.spec, archive.workloads, directory: ""),
-      "backup": BackupRecord(cluster: "", archive, missing: ""),
+      "backup": BackupRecord(cluster: "", archive, deleted: []),
     ]
   }
 

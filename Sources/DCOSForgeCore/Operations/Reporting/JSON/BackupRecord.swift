@@ -14,8 +14,10 @@ package struct BackupRecord: Encodable, Sendable {
   var missing: [String]
   /// Whether the archive's database files have a known format and were read back successfully.
   var verified: Bool
+  /// The paths of the archives that `--keep` deleted.
+  var deleted: [String]
 
-  package init(cluster: String, _ archive: BackupArchive, missing: String) {
+  package init(cluster: String, _ archive: BackupArchive, deleted: [String]) {
     self.cluster = cluster
     path = archive.path
     bytes = archive.file.content.count
@@ -23,6 +25,7 @@ package struct BackupRecord: Encodable, Sendable {
     version = archive.release
     created = archive.created
     verified = archive.unverified.isEmpty
-    self.missing = missing.split(separator: ", ").map(String.init)
+    missing = StoredBackup.Contents(archive).missing
+    self.deleted = deleted
   }
 }

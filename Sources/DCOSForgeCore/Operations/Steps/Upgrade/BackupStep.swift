@@ -16,18 +16,27 @@ struct BackupStep: Step {
     let members = context.spec.members
     let backup = NodeBackup(context.spec, connections: context.connections)
     try await context.waitForQuorum()
-    let source = try await backup.sources()[0]
-    context.progress("backing up ZooKeeper on \(source.name)")
+    context.progress("backing up ZooKeeper")
     let directory = try Self.createDirectory(context.forge)
-    let results = await context.connections.onEach(members, atOnce: context.spec.parallel.transfers)
-    { (node) async throws(ForgeError) -> String in
-      let path = directory.map { "\($0)/\(node.name).tar.gz" }
-      let isSource = node == source
-      if isSource, let path { return try await backup.saveVerified(node, to: path).missing }
-      return try await backup.save(node, includingData: isSource, to: path).missing
+    let source: NodeSpec
+    var missing = ""
+    if let directory {
+      let saved = try await backup.saveVerified(
+        to: { "\(directory)/\($0).tar.gz" }, progress: { context.progress($0) })
+      // The upgrade restarts ZooKeeper.
+      if let danger = saved.danger { throw danger }
+      (source, missing) = (saved.master, saved.archive.missing)
+    } else {
+      source = try await backup.sources()[0]
+      _ = try await backup.save(source, includingData: true, to: nil)
     }
-    for node in members { _ = try results[node.name]?.get() }
-    let missing = try results[source.name]?.get() ?? ""
+    let others = members.filter { $0 != source }
+    let results = await context.connections.onEach(others, atOnce: context.spec.parallel.transfers)
+    { (node) async throws(ForgeError) in
+      try await backup.save(
+        node, includingData: false, to: directory.map { "\($0)/\(node.name).tar.gz" })
+    }
+    for node in others { _ = try results[node.name]?.get() }
     return .changed(
       members.count.of("node") + (directory.map { ", in \($0)" } ?? "")
         + (missing.isEmpty ? "" : "; without \(missing)"))
@@ -39,6 +48,7 @@ struct BackupStep: Step {
     let now = Date(timeIntervalSince1970: Double(forge.clock.wallMilliseconds) / 1000)
     let directory = "\(backups)/\(now.formatted(Date.ISO8601FormatStyle(timeSeparator: .omitted)))"
     try PrivateFile.makeDirectory(directory)
+    for created in [directory, backups] { try LocalFile.flushEntry(of: created) }
     return directory
   }
 }

@@ -14,6 +14,8 @@ package struct BackupArchive: Hashable, Sendable {
   package var unpackedSize = ByteCount(bytes: 0)
   /// The creation time in ISO 8601, or nil if the archive has no manifest.
   package var created: String?
+  /// The number of ZooKeeper's last transaction in the archive.
+  package var lastZxid: UInt64 = 0
   /// Whether the archive contains the IAM database.
   package var hasUsers = false
   package var hasEtcd = false

@@ -17,6 +17,8 @@ package struct BackupRequest: Hashable, Sendable {
   package var isOffline = false
   /// Whether to include the older snapshots that ZooKeeper can fall back on, with their logs.
   package var includesOlderSnapshots = false
+  /// Whether ZooKeeper is first made to write a snapshot of the data in its memory.
+  package var needsNewSnapshot = false
   /// Whether the task only deletes the archive that an earlier request left on the node.
   package var onlyRemovesArchive = false
 
@@ -41,6 +43,7 @@ package struct BackupReport: Hashable, Sendable {
     @InRange<NodeNumbers.Size> package var size: Int64
     package var missing = ""
     package var hasOlderSnapshots = false
+    package var hasDeletedLog = false
     package var log: String
 
     package init(status: Int?, path: String, sum: String, size: Int64, log: String = "") {
@@ -52,8 +55,8 @@ package struct BackupReport: Hashable, Sendable {
     }
   }
 
-  /// The script's exit status if a database could not be dumped.
-  private static let databaseDown = 69
+  /// The script's exit statuses if ZooKeeper has no files, and if a database could not be dumped.
+  private static let codes: [Int?: FaultCode] = [65: .backupCorrupt, 69: .databaseDown]
 
   package var path: String
   package var sum: SHA256Sum
@@ -62,6 +65,8 @@ package struct BackupReport: Hashable, Sendable {
   package var missing: String
   /// Whether ZooKeeper has more than one complete snapshot on the node.
   package var hasOlderSnapshots: Bool
+  /// Whether ZooKeeper writes to a transaction log that was deleted. The archive contains that log.
+  package var hasDeletedLog: Bool
 
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "creating the backup"
@@ -72,13 +77,14 @@ package struct BackupReport: Hashable, Sendable {
         .step, "backup failed", on: node.description,
         observed: ReportText.tail(record.log),
         next: [.external(.fixNode, "nothing was changed; fix the cause and run the command again")],
-        disposition: .retry, code: record.status == Self.databaseDown ? .databaseDown : nil)
+        disposition: .retry, code: Self.codes[record.status])
     }
     path = record.path
     self.sum = sum
     size = ByteCount(bytes: record.size)
     missing = record.missing.shortened(to: 200)
     hasOlderSnapshots = record.hasOlderSnapshots
+    hasDeletedLog = record.hasDeletedLog
   }
 
   package static func text(_ record: Record) -> String {
@@ -88,7 +94,8 @@ package struct BackupReport: Hashable, Sendable {
 
 extension NodeScript {
   static func backUp(_ request: BackupRequest) -> NodeScript {
-    NodeScript(
+    let program = request.needsNewSnapshot ? PackageResources.prompt_snapshot_py : []
+    return NodeScript(
       [
         ("address", .text(request.master?.description ?? "")),
         ("with_data", .text(request.includesData ? "1" : "0")),
@@ -98,6 +105,7 @@ extension NodeScript {
         ("is_offline", .text(request.isOffline ? "1" : "0")),
         ("with_older", .text(request.includesOlderSnapshots ? "1" : "0")),
         ("is_partial", .text(request.isPartial ? "1" : "0")),
+        ("snapshot_program", .text(String(decoding: program, as: UTF8.self))),
       ],
       files: [
         PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.mesos_sh,

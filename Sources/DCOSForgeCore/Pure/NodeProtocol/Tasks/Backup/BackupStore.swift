@@ -1,5 +1,5 @@
 /// A part of a backup that can be restored separately, named as on the command line.
-package enum BackupStore: String, CaseIterable, Sendable {
+package enum BackupStore: String, CaseIterable, Codable, Sendable {
   case zooKeeper = "zookeeper"
   case users, etcd, mesos
 

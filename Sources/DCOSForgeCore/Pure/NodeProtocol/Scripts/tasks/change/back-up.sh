@@ -3,7 +3,8 @@
 # master, else empty), with_data (1 to add ZooKeeper, the IAM database and etcd), the array peers
 # (the other masters), is_partial (1 to continue without a database that fails), is_offline (1 if
 # the services are stopped for a rebuild), with_older (1 to add the snapshots that ZooKeeper falls
-# back on), and removes (1 to only remove the archive).
+# back on), snapshot_program (prompt_snapshot.py to run it first, else empty), and removes (1 to only
+# remove the archive).
 
 # The archive is made in the first of these that has room. /var/lib/dcos is often a file system of
 # its own, and /run is in memory.
@@ -14,7 +15,7 @@ bin=/opt/mesosphere/bin
 # Free space to leave, in KiB: for a backup of settings and definitions only, and for a disk that
 # ZooKeeper may share, because ZooKeeper does not survive a full disk.
 small_reserve=16384 reserve=262144
-missing='' has_older=false
+missing='' has_older=false has_deleted_log=false
 
 # write_to FILE: leaves no dirty pages behind, for which ZooKeeper's next fsync would have to wait.
 write_to() { dd of="$1" bs=4M iflag=fullblock oflag=dsync status=none; }
@@ -22,11 +23,12 @@ write_to() { dd of="$1" bs=4M iflag=fullblock oflag=dsync status=none; }
 # take FILE: hard-links or copies a file that ZooKeeper has finished writing.
 take() { ln -- "$1" "$content$1" 2>/dev/null || write_to "$content$1" <"$1"; }
 
-# take_growing FILE: the current log is preallocated, so a write that overtakes the copy leaves
-# zeros in the middle of it. Truncate the copy at its first difference from the original.
+# take_growing FILE [NAME]: the current log is preallocated, so a write that overtakes the copy
+# leaves zeros in the middle of it. Truncate the copy at its first difference from the original.
 take_growing() {
-  local copy=$content$1 answer
-  write_to "$copy" <"$1" || return
+  local copy=$content${2:-$1} answer
+  # An earlier copy may be a hard link to ZooKeeper's file.
+  rm -f -- "$copy" && write_to "$copy" <"$1" || return
   answer=$(cmp -- "$copy" "$1" 2>&1) || (($? == 1)) || { echo "$answer" >&2 && return 1; }
   if [[ $answer =~ differ:\ [a-z]+\ ([0-9]+) ]]; then
     truncate -s $((BASH_REMATCH[1] - 1)) -- "$copy" || return
@@ -44,32 +46,52 @@ by_zxid() {
   done | sort -n
 }
 
-# Copies the newest complete snapshot, then the logs from there on, then the epochs. Each is thus at
-# least as recent as the files copied before it, as after a crash.
-copy_zookeeper() {
-  local zxid file start=0 is_complete=0 needed=()
-  [[ -d $snapshots && -d $logs ]] || { echo "$zookeeper has no data" >&2 && return 1; }
-  mkdir -p "$content$snapshots" "$content$logs" || return
+# list_zookeeper: sets needed_snapshots to the newest complete snapshot, is_complete to whether there
+# is one, and needed_logs to the logs from there on. ZooKeeper goes on writing to a log that was
+# deleted (FileTxnLog.append); deleted_log is then its descriptor in /proc.
+list_zookeeper() {
+  local zxid file start=0
+  is_complete=0 needed_snapshots=() needed_logs=()
   while read -r zxid file; do
     if cmp -s <(tail -c 5 -- "$file") <(printf '\0\0\0\1/'); then
       ((!is_complete)) || has_older=true
-      ((is_complete && with_older)) || start=$zxid needed=()
-      is_complete=1 needed+=("$file")
+      ((is_complete && with_older)) || start=$zxid needed_snapshots=()
+      is_complete=1 needed_snapshots+=("$file")
     elif ((!is_complete)); then
-      needed+=("$file")
+      needed_snapshots+=("$file")
     fi
   done < <(by_zxid "$snapshots/snapshot")
-  for file in ${needed[@]+"${needed[@]}"}; do
+  while read -r zxid file; do
+    ((zxid > start)) || needed_logs=()
+    needed_logs+=("$file")
+  done < <(by_zxid "$logs/log")
+  # Such a link is writable if the file is open for writing, which tells the server from a reader.
+  deleted_log=$(find /proc/[0-9]*/fd -lname "$(readlink -m "$logs")/log.* (deleted)" -perm -u=w \
+    -print -quit 2>/dev/null)
+}
+
+# Copies the snapshots, then the logs, then the epochs. Each is thus at least as recent as the files
+# copied before it, as after a crash.
+copy_zookeeper() {
+  local file
+  list_zookeeper
+  if [[ -z ${needed_snapshots-}${needed_logs-}$deleted_log ]] ||
+    [[ $is_offline == 1 && ! (-d $snapshots && -d $logs) ]]; then
+    echo "$zookeeper has no data" >&2
+    return 65 # EX_DATAERR
+  fi
+  mkdir -p "$content$snapshots" "$content$logs" || return
+  for file in ${needed_snapshots[@]+"${needed_snapshots[@]}"}; do
     if ((is_complete)); then take "$file"; else write_to "$content$file" <"$file"; fi || return
   done
-  needed=()
-  while read -r zxid file; do
-    ((zxid > start)) || needed=()
-    needed+=("$file")
-  done < <(by_zxid "$logs/log")
-  for file in ${needed[@]+"${needed[@]}"}; do
-    if [[ $file == "${needed[-1]}" ]]; then take_growing "$file"; else take "$file"; fi || return
+  for file in ${needed_logs[@]+"${needed_logs[@]}"}; do
+    if [[ $file == "${needed_logs[-1]}" ]]; then take_growing "$file"; else take "$file"; fi || return
   done
+  if [[ -n $deleted_log ]]; then
+    has_deleted_log=true
+    file=$(readlink "$deleted_log") && file=${file##*/} &&
+      take_growing "$deleted_log" "$logs/${file% *}" || return
+  fi
   for file in "$snapshots"/{current,accepted}Epoch; do
     # A power cut corrupts the epoch files first, so an offline backup omits the suspect ones.
     # ZooKeeper derives missing ones from the last zxid.
@@ -177,9 +199,14 @@ has_room() {
 # copy, where a hard link is not possible, and for the archive.
 choose_place() {
   local size data=0 reasons=''
-  ((!with_data)) || while read -r size _; do
-    data=$((data + 2 * size))
-  done < <(du -sk "$snapshots" "$logs" /var/lib/dcos/{cockroach,etcd/default.etcd} 2>/dev/null)
+  if ((with_data)); then
+    list_zookeeper
+    while read -r size _; do
+      data=$((data + 2 * size))
+    done < <(du -skD ${needed_snapshots[@]+"${needed_snapshots[@]}"} \
+      ${needed_logs[@]+"${needed_logs[@]}"} ${deleted_log:+"$deleted_log"} \
+      /var/lib/dcos/{cockroach,etcd/default.etcd} 2>/dev/null)
+  fi
   for place in "${places[@]}"; do
     [[ -d ${place%/*} ]] || continue
     if has_room "$place" "$data"; then
@@ -189,6 +216,20 @@ choose_place() {
     reasons+=$'\n'"$place: $REPLY"
   done
   die "not enough space for the backup$reasons"
+}
+
+# prompt_snapshot: ZooKeeper exits if it cannot write a snapshot or a log, and its memory may hold
+# the only copy of the data. So its directories must exist, with room for two of each.
+prompt_snapshot() {
+  local directory size
+  size=$(du -sk "$zookeeper" | cut -f 1)
+  for directory in "$snapshots" "$logs"; do
+    [[ -d $directory ]] ||
+      { mkdir "$directory" && chown --reference="${directory%/*}" "$directory"; } || exit
+    has_room "$directory" $((2 * size + reserve)) ||
+      die "not enough space for a new snapshot"$'\n'"$directory: $REPLY"
+  done
+  "$bin/dcos-shell" python3 - "$address" "$snapshots" <<<"$snapshot_program" >&2 || exit
 }
 
 # fetch_any NAME PORT/PATH [CURL ARGUMENT]...: tries each master until one succeeds.
@@ -284,6 +325,7 @@ if ((removes)); then
   exit 0
 fi
 
+[[ -z $snapshot_program ]] || prompt_snapshot
 choose_place
 trap 'trap "" HUP TERM; rm -rf -- "$work"; rmdir "$place" 2>/dev/null' EXIT
 content=$work/content archive=$place/backup.tar.gz
@@ -293,5 +335,5 @@ back_up 2>"$work/log" || status=$?
 ((status)) || size=$(stat -c %s "$archive")
 json_file "$work/log" 4096
 json backup status: "$status" path "$archive" sum "${sum%% *}" size: "$size" missing "$missing" \
-  hasOlderSnapshots: $has_older log: "$REPLY"
+  hasOlderSnapshots: $has_older hasDeletedLog: $has_deleted_log log: "$REPLY"
 finish

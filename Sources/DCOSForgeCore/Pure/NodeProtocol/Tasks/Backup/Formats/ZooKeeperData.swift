@@ -59,6 +59,11 @@ package struct ZooKeeperData {
         ?? fault)
   }
 
+  /// The zxid of the last transaction that a server would load, provided that the data are intact.
+  package var lastZxid: UInt64 {
+    logs.values.flatMap(\.runs).map(\.upperBound).reduce(start ?? 0, max)
+  }
+
   /// The zxid of the snapshot that ZooKeeper would load. It can be nil for valid data, because
   /// ZooKeeper 3.4 may not have taken a snapshot yet.
   private var start: UInt64? { snapshots.filter(\.value.isIntact).keys.max() }
