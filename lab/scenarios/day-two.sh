@@ -78,7 +78,10 @@ stage_stop() {
 }
 
 stage_backup() {
-  expect 0 "backup" dcosforge backup "$work/backup.tar.gz"
+  expect 0 "ZooKeeper's logs vanish on every master" dcosforge exec --role master -- \
+    'rm /var/lib/dcos/exhibitor/zookeeper/transactions/version-2/log.*'
+  expect 0 "backup has them rewritten" dcosforge backup --new-snapshot "$work/backup.tar.gz"
+  not_printed warning
   remove_app
   expect 0 "restore ends with a healthy cluster" dcosforge restore "$work/backup.tar.gz" --yes
   printed "app /$app: restored"
