@@ -49,7 +49,7 @@ import Testing
   init() throws {
     sandbox = try InstallSandbox()
     let node = sandbox.node
-    try node.link(["du", "stat", "sync"])
+    try node.link(["du", "find", "rmdir", "stat", "sync"])
     try node.write("var/stub/served/upgrade/7/dcos_node_upgrade.sh", Self.script)
     try sandbox.setStubBehavior("")
     for directory in ["active", "packages/dcos-metadata--1", "packages/mesos--1", "bin", "etc"] {

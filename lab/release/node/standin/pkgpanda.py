@@ -128,10 +128,10 @@ def fetch_all(repository, packages):
 
 def link_tree(source, target):
     """Folders like those of a package, with a link for each of its files."""
-    for folder, _, names in os.walk(source):
+    for folder, folders, names in os.walk(source):
         inner = target + folder[len(source) :]
         os.makedirs(inner, exist_ok=True)
-        for name in names:
+        for name in (*names, *(name for name in folders if os.path.islink(f"{folder}/{name}"))):
             os.symlink(f"{folder}/{name}", f"{inner}/{name}")
 
 
@@ -179,7 +179,8 @@ def stage(packages):
             os.makedirs(state, exist_ok=True)
             subprocess.run(["chown", "-R", info["username"], state], check=True)
         for folder in LINKED:
-            link_tree(f"{path}/{folder}", f"{HOME}/{folder}.new")
+            for source in (folder, f"{folder}_{role}"):
+                link_tree(f"{path}/{source}", f"{HOME}/{folder}.new")
         for folder in ("dcos.target.wants", f"dcos.target.wants_{role}"):
             for unit in entries(f"{path}/{folder}"):
                 shutil.copyfile(f"{path}/{folder}/{unit}", f"{UNITS}/{unit}{STAGED}")
@@ -187,6 +188,8 @@ def stage(packages):
         os.symlink(path, f"{HOME}/active.new/{name_of(package)}")
         variables |= info.get("environment", {})
         about[name_of(package)] = {"package_version": package.partition("--")[2]}
+    # The only file in these folders that is not a link into a package.
+    node.write(f"{HOME}/etc.new/dcos-service-configuration.json", json.dumps({"sysctl": {}}))
     exported = variables | {"PATH": f"{HOME}/bin:$PATH"}
     for name, text in (
         ("environment", "".join(f"{name}={value}\n" for name, value in variables.items())),
@@ -220,7 +223,7 @@ def swap(block, archive=True):
             raise OSError(f"systemctl stop ended with {code}")
         remove("/run/dcos/await")  # what the waits remember of before
         reach("stop")
-        for unit in running:
+        for unit in running:  # also one that the operator has added
             remove(f"{UNITS}/{unit}")
         for name in NAMES:
             if os.path.exists(name):

@@ -30,7 +30,8 @@ struct UpgradeAgentStep: Step {
       _ = try await JoinStep(agent: agent).run(context)
       try await upgrade.checkpoint(.end, on: agent, context)
       let text = "\(report.summary); \(tasks)"
-      return report.changed ? .changed(text) : .unchanged(text)
+      return report.changed
+        ? .changed(text, warnings: report.warnings) : .unchanged(text, warnings: report.warnings)
     } catch {
       guard await mayBeDeactivated(context) else { throw error }
       let notice =

@@ -24,6 +24,7 @@ struct UpgradeMastersStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     var remaining = masters
     var changed = 0
+    var warnings: [String] = []
     while !remaining.isEmpty {
       if context.forge.stop.isRaised { throw .stopped }
       let master = try await waitForNextMaster(among: remaining, context)
@@ -32,6 +33,7 @@ struct UpgradeMastersStep: Step {
       context.progress("\(master.name): upgrading; DC/OS services will restart")
       let report = try await upgrade.apply(on: master, showsProgress: false, context)
       if report.changed { changed += 1 }
+      warnings += report.warnings.map { "\(master.name): \($0)" }
       context.progress("\(master.name): \(report.summary)")
       try await waitForRecovery(of: master, context)
       try await context.waitForQuorum()
@@ -39,8 +41,8 @@ struct UpgradeMastersStep: Step {
     }
     let count = context.spec.nodes(.master).count
     return changed == 0
-      ? .unchanged("all \(count) masters are up to date")
-      : .changed("upgraded \(changed) of \(count) masters, one at a time")
+      ? .unchanged("all \(count) masters are up to date", warnings: warnings)
+      : .changed("upgraded \(changed) of \(count) masters, one at a time", warnings: warnings)
   }
 
   private func waitForNextMaster(

@@ -10,6 +10,8 @@ exchanged=("$mesosphere"/{active,bin,etc,include,lib,environment,environment.exp
   "$mesosphere/active.buildinfo.full.json" /etc/systemd/system/dcos.target.wants)
 # The task list saved on an agent, as JSON.
 noted='""'
+# The operator's files that gave way to DC/OS's, one per line.
+set_aside=''
 
 # fetch_upgrade: downloads the upgrade script for this node's release and sets `packages` to those
 # it activates. If no script is for this release, sets `fits` to 0 and reads the first script, as
@@ -58,7 +60,7 @@ report_upgrade() {
   find_release
   json_file "$state_folder/$unit.log" 16384
   json upgrade state "$1" status: "$2" release "$release" log: "$REPLY" \
-    noted: "$noted"
+    noted: "$noted" setAside "$set_aside"
   finish
   exit 0
 }

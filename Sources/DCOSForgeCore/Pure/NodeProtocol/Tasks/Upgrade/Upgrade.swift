@@ -69,14 +69,15 @@ extension NodeScript {
   }
 
   static func upgrade(_ upgrade: Upgrade) -> NodeScript {
-    NodeScript(upgrade.variables, files: files(PackageResources.upgrade_sh))
+    NodeScript(
+      upgrade.variables, files: files(PackageResources.own_files_sh, PackageResources.upgrade_sh))
   }
 
-  private static func files(_ task: [UInt8]) -> [[UInt8]] {
+  private static func files(_ task: [UInt8]...) -> [[UInt8]] {
     [
       PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
-      PackageResources.exchange_sh, task,
-    ]
+      PackageResources.exchange_sh,
+    ] + task
   }
 }
 

@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeSupport
 
 /// The result of fetching or switching the packages of a DC/OS upgrade on a node.
 package struct UpgradeReport: Hashable, Sendable {
@@ -8,6 +9,8 @@ package struct UpgradeReport: Hashable, Sendable {
   package var release = ""
   /// The agent's ID and then its tasks from before the upgrade, one per line, if it stored them.
   package var noted = ""
+  /// A warning about the operator's files that gave way to DC/OS's, if there are any.
+  package var warnings: [String] = []
 
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "upgrade"
@@ -22,6 +25,8 @@ package struct UpgradeReport: Hashable, Sendable {
     /// The end of the upgrade command's output.
     package var log: String
     package var noted: String?
+    /// The paths at which such files are kept, one per line.
+    var setAside: String?
 
     package init(state: String, status: Int? = nil, release: String, log: String = "") {
       self.state = state
@@ -42,6 +47,13 @@ package struct UpgradeReport: Hashable, Sendable {
     let record: Record = try report.record(Record.kind, of: action, on: name)
     release = record.release
     noted = record.noted ?? ""
+    let setAside = ReportText.lines(record.setAside ?? "").map { String($0).escaped }
+    if !setAside.isEmpty {
+      warnings = [
+        "DC/OS's own files replace files that you edited or added; yours are kept as "
+          + "\(setAside.brief); delete those once you no longer need them"
+      ]
+    }
     let evidence = ReportText.tail(record.log, lines: 8)
     switch record.state {
     case "current":

@@ -9,7 +9,7 @@ unit=dcosforge-upgrade
 
 # Runs in the detached unit. Stops and starts all DC/OS units.
 upgrade() {
-  local name
+  local name status=0
   # After a reboot, dcos-setup resumes the swap. Wait for it: two pkgpandas would corrupt the node.
   [[ $(systemctl is-active dcos-setup.service) != activating ]] ||
     systemctl start dcos-setup.service
@@ -17,6 +17,13 @@ upgrade() {
   for name in "${exchanged[@]}"; do
     [[ -e $name || ! -e $name.old ]] || mv "$name.old" "$name" || return
   done
+  keep_own_files || return
+  (swap_packages) || status=$?
+  return_own_files || return
+  return "$status"
+}
+
+swap_packages() {
   if ((fits)) && [[ ! -e $mesosphere/install_progress ]]; then
     # DC/OS's upgrade instructions for agents begin by removing this library. The swap recreates its
     # directory.
@@ -66,6 +73,7 @@ complete() {
   { systemctl daemon-reload && systemctl enable dcos.target &&
     systemctl start --no-block dcos.target; } >>"$state_folder/$unit.log" 2>&1
   ((is_reverted)) || die "cannot revert the edited detect scripts to those of $configuration"
+  set_aside=$(list_set_aside | head -n 100)
   report_upgrade "$1" "$2"
 }
 
@@ -96,17 +104,20 @@ if ! fetch_upgrade; then
   exit 0
 fi
 if ((!joined)); then
-  # Skip the swap only if no earlier one was cut short: after a power cut, new files may be empty.
-  if is_active && [[ ! -e $state_folder/$unit.key || -e $state_folder/$unit.status ]]; then
+  # Skip the swap only if no earlier one was cut short: after a power cut, new files may be empty,
+  # and the units may have started without the operator's files.
+  if is_active && [[ ! -d $waiting ]] &&
+    [[ ! -e $state_folder/$unit.key || -e $state_folder/$unit.status ]]; then
     : >"$state_folder/$unit.log"
     complete current ''
   fi
   [[ $fits == 1 || -e $mesosphere/install_progress ]] || is_active ||
     report_upgrade other-release ''
   note_unfinished
-  run_detached "$inputs" upgrade mesosphere exchanged fits upgrade_script packages upgrade
+  run_detached "$inputs" upgrade mesosphere exchanged fits upgrade_script packages upgrade \
+    swap_packages "${own_files_code[@]}"
   status=$REPLY
 fi
-is_active && complete upgraded "$status"
+is_active && [[ ! -d $waiting ]] && complete upgraded "$status"
 [[ -n $status ]] || report_upgrade torn ''
 report_upgrade failed "$status"
