@@ -106,15 +106,16 @@ struct Console {
     printNote(TerminalText(lines: [label + TerminalText(" " + head)] + details))
   }
 
-  /// Prints a line of a remote command's output in one piece. It is sanitized only on a terminal.
-  func print(_ line: Execute.Line) async {
+  /// Prints a part of a remote command's output in one piece. It is sanitized only on a terminal.
+  /// `isAlone` says that no other node's output can come in between.
+  func print(_ lines: OutputLines, isAlone: Bool) async {
     await OutputQueue.standard.waitForCapacity()
-    let descriptor = line.isError ? STDERR_FILENO : STDOUT_FILENO
+    let descriptor = lines.isError ? STDERR_FILENO : STDOUT_FILENO
     let bytes =
       isatty(descriptor) == 1
-      ? Array(TerminalText(bytes: line.bytes).content.utf8) : line.bytes
-    OutputQueue.standard.write(
-      Array("\(line.node): ".utf8) + bytes + [0x0A], to: descriptor)
+      ? lines.completed { ArraySlice(TerminalText(bytes: Array($0)).content.utf8) }
+      : isAlone ? lines.prefixed : lines.completed()
+    OutputQueue.standard.write(bytes, to: descriptor)
   }
 
   /// Writes the output of a VM's serial console unchanged, even to a terminal.

@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestSandboxes
 
 @Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHServerTests {
-  /// Tests of `dcosforge exec` against a real sshd.
+  /// Tests of `dcosforge exec` and `cp` against a real sshd.
   @Suite struct ExecCommandTests {
     /// Returns a cluster file whose only master is the test's SSH server.
     private func file(_ network: NetworkNamespace, _ server: SSHServer) -> String {
@@ -27,17 +27,25 @@ import Testing
         """
     }
 
-    @Test(.needs(.virtualNetwork))
-    func execSanitizesNodeOutputOnTerminalButNotWhenRedirected() async throws {
+    private func withCluster(port: Int, _ body: (Executable) async throws -> Void) async throws {
       let network = try await NetworkNamespace()
       let server = try await SSHServer(
-        prefix: network.prefix, address: network.address.description, port: 22_023)
+        prefix: network.prefix, address: network.address.description, port: port)
       try await Executable.inDirectory { program in
         try program.write(file(network, server), to: "dcosforge.yaml")
         let root = program.directory.appending(path: "s").path
         let directory = try StateDirectory(root: root, cluster: "north")
         try directory.adopt(server.host, of: Samples.name("m1"), generation: 1)
         try PrivateFile.write(server.user.privateKeyFile.utf8, to: directory.userKeyPath)
+        try await body(program)
+      }
+      withExtendedLifetime(server) {}
+      try await network.remove()
+    }
+
+    @Test(.needs(.virtualNetwork))
+    func execSanitizesNodeOutputOnTerminalButNotWhenRedirected() async throws {
+      try await withCluster(port: 22_023) { program in
         let command =
           #"printf "a\033[5mb\2335m\tc\303\251\342\200\256d\303\n"; printf "e\033[5m\n" >&2"#
         let line = "exec --state-dir s --node m1 -- '\(command)'"
@@ -51,8 +59,14 @@ import Testing
           Array("m1: a\u{1B}[5mb".utf8) + [0x9B] + Array("5m\tcé\u{202E}d".utf8) + [0xC3, 0x0A]
         #expect(Array(raw) == expected)
         #expect(try program.read("errors").contains("m1: e\u{1B}[5m\n"))
+        let script = #"""
+          { printf 'a,b\r\n\n\0\377\r\n'; head -c 3000000 /dev/zero; printf '\nend\r'; } >sent
+          dcosforge exec --state-dir s m1 -- "cat $PWD/sent; cat $PWD/sent >&2" >out 2>errors
+          for file in out errors; do LC_ALL=C sed 's/^m1: //' $file | cmp - sent; done
+          """#
+        let exact = try await program.runScriptWithToolOnPath(in: script)
+        #expect(exact.succeeded, "\(exact)")
       }
-      try await network.remove()
     }
   }
 }

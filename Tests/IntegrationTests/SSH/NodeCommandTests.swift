@@ -60,7 +60,7 @@ struct LoopbackCluster {
 
   /// Runs a command line on the first node.
   func stream(
-    _ line: String, print: @escaping @Sendable (Execute.Line) -> Void
+    _ line: String, print: @escaping @Sendable (OutputLines) -> Void
   ) async throws -> CommandResult.Status {
     try await Execute(spec, keys: keys, context: context)
       .stream(line, on: [spec.nodes[0]], timeout: .seconds(180), print: print)[0].get()
@@ -139,7 +139,7 @@ extension SSHServerTests {
         }
       }
       #expect(status == .exited(0))
-      #expect(lines.withLock { Set($0.prefix(2)) } == ["one", "! two"])
+      #expect(lines.withLock { Set($0.prefix(2)) } == ["one\n", "! two\n"])
       #expect(lines.withLock { $0.last } == "three")
     }
 
@@ -161,7 +161,7 @@ extension SSHServerTests {
       } until: {
         !$0.isEmpty
       }
-      #expect(printed == ["ready"])
+      #expect(printed == ["ready\n"])
       #expect(await eventually { FileManager.default.fileExists(atPath: flag) })
     }
 
@@ -178,11 +178,13 @@ extension SSHServerTests {
       let cluster = try await LoopbackCluster()
       let count = Locked<(lines: Int, bytes: Int)>((0, 0))
       let status = try await cluster.stream("seq 1 1000000") { line in
-        count.withLock { $0 = ($0.lines + 1, $0.bytes + line.bytes.count) }
+        count.withLock {
+          $0 = ($0.lines + line.bytes.count { $0 == 0x0A }, $0.bytes + line.bytes.count)
+        }
       }
       #expect(status == .exited(0))
       #expect(count.withLock { $0.lines } == 1_000_000)
-      #expect(count.withLock { $0.bytes } == 5_888_896)
+      #expect(count.withLock { $0.bytes } == 6_888_896)
     }
   }
 

@@ -82,8 +82,8 @@ struct ExecCommand: AsyncParsableCommand {
         Console.standard.printDocument(record)
         return results.map { $0.map(\.status) }
       }
-      return await exec.stream(line, on: nodes, timeout: timeout) { line in
-        await Console.standard.print(line)
+      return await exec.stream(line, on: nodes, timeout: timeout) { lines in
+        await Console.standard.print(lines, isAlone: nodes.count == 1)
       }
     }
     if !isJSON { report(nodes, results, in: session.spec) }

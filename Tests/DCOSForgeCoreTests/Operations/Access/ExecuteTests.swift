@@ -50,7 +50,7 @@ import Testing
       ).stream(command, on: Samples.spec.nodes(.agent), timeout: .seconds(60)) { line in
         let text =
           "\(line.node)\(line.isError ? "!" : ":") "
-          + String(decoding: line.bytes, as: UTF8.self)
+          + String(decoding: line.bytes.dropLast(), as: UTF8.self)
         lines.withLock { $0.append(text) }
       }
     }

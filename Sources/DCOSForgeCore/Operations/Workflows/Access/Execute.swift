@@ -14,13 +14,6 @@ package struct Execute: Sendable {
   /// The extra time for a command in an imported cluster, where it includes the SSH login.
   private let loginAllowance: Duration
 
-  package struct Line: Sendable {
-    package var node: NodeName
-    package var isError: Bool
-    /// The raw bytes, without the line terminator.
-    package var bytes: [UInt8]
-  }
-
   /// Creates a runner that gives each node all of `input` on its standard input.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, atOnce: Int = .max,
@@ -53,27 +46,27 @@ package struct Execute: Sendable {
     }
   }
 
-  /// Runs the command, passes each line to `print`, and returns the results in the order of
+  /// Runs the command, passes its output to `print`, and returns the results in the order of
   /// `nodes`. Several tasks call `print` concurrently, but each node's lines keep their order.
   /// While `print` is suspended, the node's output is blocked and the timeout keeps running.
   package func stream(
     _ command: String, on nodes: [NodeSpec], timeout: Duration,
-    print: @escaping @Sendable (Line) async -> Void
+    print: @escaping @Sendable (OutputLines) async -> Void
   ) async -> [Result<CommandResult.Status, ForgeError>] {
     await connections.visit(nodes, atOnce: atOnce) { (node) async throws(ForgeError) in
-      let lines = Locked((output: LineBuffer(), errors: LineBuffer()))
+      let buffers = Locked([false, true].map { OutputLines.Buffer(node: node.name, isError: $0) })
       let result = await streamed(command, on: node, timeout: timeout) { chunk in
-        let (isError, taken) = lines.withLock { lines in
+        let lines = buffers.withLock { buffers in
           switch chunk {
-          case .standardOutput(let bytes): (false, lines.output.take(bytes))
-          case .standardError(let bytes): (true, lines.errors.take(bytes))
+          case .standardOutput(let bytes): buffers[0].take(bytes)
+          case .standardError(let bytes): buffers[1].take(bytes)
           }
         }
-        for line in taken { await print(Line(node: node.name, isError: isError, bytes: line)) }
+        if let lines { await print(lines) }
       }
-      let rest = lines.withLock { ($0.output.end(), $0.errors.end()) }
-      if let line = rest.0 { await print(Line(node: node.name, isError: false, bytes: line)) }
-      if let line = rest.1 { await print(Line(node: node.name, isError: true, bytes: line)) }
+      for var buffer in buffers.withLock(\.self) {
+        if let lines = buffer.flush() { await print(lines) }
+      }
       return try result.get()
     }
   }
