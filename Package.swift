@@ -99,6 +99,7 @@ let modules: [Target] = [
       "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeGenconf", "ForgeNodeProtocol", "ForgeHealth",
     ]),
   module("Adapters/Ports", uses: ["ForgeSupport", "ForgeModel", "ForgeNodeProtocol"]),
+  module("Adapters/Programs", uses: [subprocess]),
   module(
     "Adapters/Keys", uses: ["ForgeSupport", "ForgeModel", "CKeys", systemPackage],
     exclude: ["CKeys"]),
@@ -111,14 +112,14 @@ let modules: [Target] = [
   module(
     "Adapters/Libvirt",
     uses: [
-      "ForgeSupport", "ForgeModel", "ForgeLibvirtXML", "ForgePorts", "ForgeKeys", "CLibvirt",
-      subprocess, systemPackage,
+      "ForgeSupport", "ForgeModel", "ForgeLibvirtXML", "ForgePorts", "ForgePrograms", "ForgeKeys",
+      "CLibvirt", subprocess, systemPackage,
     ]),
   module(
     "Adapters/SSH",
     uses: [
-      "ForgeSupport", "ForgeModel", "ForgeNodeProtocol", "ForgePorts", "ForgeKeys", "CSSH2",
-      subprocess, systemPackage,
+      "ForgeSupport", "ForgeModel", "ForgeNodeProtocol", "ForgePorts", "ForgePrograms", "ForgeKeys",
+      "CSSH2", subprocess, systemPackage,
     ]),
   module(
     "Simulation/World",
@@ -136,8 +137,8 @@ let modules: [Target] = [
     "Adapters/State",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeConfiguration", "ForgeGenconf",
-      "ForgeNodeProtocol", "ForgePlanning", "ForgePorts", "ForgeKeys", "ForgeEvents", "ForgeEngine",
-      subprocess, systemPackage,
+      "ForgeNodeProtocol", "ForgePlanning", "ForgePorts", "ForgePrograms", "ForgeKeys",
+      "ForgeEvents", "ForgeEngine", subprocess, systemPackage,
     ]),
   module(
     "Operations/ClusterAccess",
@@ -157,8 +158,8 @@ let modules: [Target] = [
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeConfiguration",
       "ForgeGenconf", "ForgeNodeProtocol", "ForgeHealth", "ForgePlanning", "ForgePorts",
-      "ForgeKeys", "ForgeEvents", "ForgeSSH", "ForgeEngine", "ForgeState", "ForgeClusterAccess",
-      "ForgeSteps", subprocess, systemPackage,
+      "ForgePrograms", "ForgeKeys", "ForgeEvents", "ForgeSSH", "ForgeEngine", "ForgeState",
+      "ForgeClusterAccess", "ForgeSteps", subprocess, systemPackage,
     ]),
   module(
     "Simulation/Rehearsal",

@@ -158,6 +158,20 @@ extension ForbiddenCode {
         && !$0.path.hasPrefix(core + "Operations/ClusterAccess/LossGate")
     }, exceptions: [])
 
+  /// The rule that programs start through `Configuration.program`, which chooses their environment.
+  static let programs = ForbiddenCode(
+    code: [
+      "run(.name(", "run( .name(", "run(.path(", "run( .path(", "Executable", "executable:",
+      "Environment", ".inherit",
+      "Process(", "posix_spawn", "posix_spawnp", "popen(", "execv(", "execve(", "execvp(",
+    ],
+    covers: { $0.isUnder("Sources") && $0.directory != "Programs" },
+    exceptions: [
+      Exception(
+        "Sources/DCOSForge/ExternalProgram.swift", "execv(",
+        because: "the operator's own ssh, dcos CLI or browser takes over the process")
+    ])
+
   /// The rule against crashes, which abandon a run midway, and against debug-only code, which makes
   /// the tested build differ from the released one.
   static let forced = ForbiddenCode(

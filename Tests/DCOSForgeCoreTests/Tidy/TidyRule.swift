@@ -23,6 +23,9 @@ struct TidyRule: Sendable, CustomTestStringConvertible {
     },
     TidyRule(
       name: "refusals have remedies, which say what they erase", findings: RemedyRule.findings),
+    TidyRule(name: "programs start with a chosen environment") {
+      ForbiddenCode.programs.findings(in: $0)
+    },
     TidyRule(name: "nothing is forced") { ForbiddenCode.forced.findings(in: $0) },
     TidyRule(name: "every declaration is used", findings: UnusedRule.findings),
     TidyRule(name: "every link leads somewhere", findings: LinkRule.findings),

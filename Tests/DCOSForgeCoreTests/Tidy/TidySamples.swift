@@ -52,6 +52,11 @@ extension TidySample {
       found: ["Sources/A.swift:1: .deleteVolume("],
       clean: ["Sources/A.swift": "gate.erase(a)", "Tests/A.swift": "host.deleteVolume(a, in: b)"]),
     TidySample(
+      rule: "programs start with a chosen environment",
+      planted: [coreFile: "Subprocess.run(\n  .name(a))\nrun(.path(a))\nexecv(a, b)"],
+      found: ["\(coreFile):1: run( .name(", "\(coreFile):3: run(.path(", "\(coreFile):4: execv("],
+      clean: [coreFile: "Subprocess.run(.program(a, []))"]),
+    TidySample(
       rule: "nothing is forced",
       planted: ["Sources/A.swift": "try! f()\na as! B\n#if DEBUG"],
       found: ["Sources/A.swift:1: try!", "Sources/A.swift:2: as!", "Sources/A.swift:3: #if DEBUG"],

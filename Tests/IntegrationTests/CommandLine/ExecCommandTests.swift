@@ -44,6 +44,21 @@ import Testing
     }
 
     @Test(.needs(.virtualNetwork))
+    func cpCopiesEveryFileWhateverTheEnvironmentHolds() async throws {
+      try await withCluster(port: 22_024) { program in
+        let script = #"""
+          mkdir site; echo a >site/app.conf; echo b >site/seed.log
+          export TAR_OPTIONS='--exclude=*.log' POSIXLY_CORRECT=1 TAPE=/dev/null GZIP=-x
+          dcosforge cp --state-dir s -r site "m1:$PWD/there"
+          dcosforge cp --state-dir s -r "m1:$PWD/there" back
+          diff -r site there; diff -r site back
+          """#
+        let copied = try await program.runScriptWithToolOnPath(in: script)
+        #expect(copied.succeeded, "\(copied)")
+      }
+    }
+
+    @Test(.needs(.virtualNetwork))
     func execSanitizesNodeOutputOnTerminalButNotWhenRedirected() async throws {
       try await withCluster(port: 22_023) { program in
         let command =

@@ -1,5 +1,6 @@
 import ForgeKeys
 package import ForgeModel
+import ForgePrograms
 import ForgeSupport
 import FoundationEssentials
 import Glibc
@@ -172,7 +173,7 @@ package actor HostLink {
   }
 
   private func ssh(_ words: [String]) async throws(ForgeError) -> (isSuccess: Bool, error: String) {
-    let arguments = Arguments(["-S", "\(socketPrefix)-ssh"] + words)
+    let arguments = ["-S", "\(socketPrefix)-ssh"] + words
     if availableProcessSlots > 0 {
       availableProcessSlots -= 1
     } else {
@@ -184,7 +185,7 @@ package actor HostLink {
     // The task is unstructured, so that a canceled run can still use ssh to release its lease.
     let process = Task {
       let result = try await run(
-        .name("ssh"), arguments: arguments, platformOptions: .detached, output: .discarded,
+        .program("ssh", arguments, detached: true), output: .discarded,
         error: .string(limit: 1 << 16))
       return (isSuccess: result.terminationStatus.isSuccess, error: result.standardError)
     }

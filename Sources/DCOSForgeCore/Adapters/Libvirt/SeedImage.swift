@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgePrograms
 import Foundation
 internal import Subprocess
 internal import SystemPackage
@@ -52,11 +53,10 @@ package enum SeedImage {
     ]
     let result: ExecutionResult<Void, DiscardedOutput, StringOutput<UTF8>>
     do {
-      result = try await run(
-        .name("xorriso"), arguments: Arguments(arguments),
-        environment: .inherit.updating(["SOURCE_DATE_EPOCH": "1524830400", "LC_ALL": "C"]),
-        workingDirectory: FilePath(scratch), platformOptions: .detached, output: .discarded,
-        error: .string(limit: 65536))
+      var xorriso = await Configuration.program(
+        "xorriso", arguments, setting: ["SOURCE_DATE_EPOCH": "1524830400"], detached: true)
+      xorriso.workingDirectory = FilePath(scratch)
+      result = try await run(xorriso, output: .discarded, error: .string(limit: 65536))
     } catch let error as SubprocessError where error.code == .executableNotFound {
       throw ForgeError(
         .hypervisor, "xorriso is not installed (needed to build cloud-init seed images)",

@@ -7,6 +7,12 @@ package enum RemoteCommand {
   /// The most bytes in a command line. Linux limits a single argument to 131072 bytes.
   static let lengthLimit = 120_000
 
+  /// A command that removes the variables which change the results of a node's standard tools. They
+  /// may come from the login's startup files, or from `SendEnv` in the operator's ssh_config.
+  package static let resetEnvironment =
+    "unset TAR_OPTIONS GZIP XZ_OPT XZ_DEFAULTS GREP_OPTIONS POSIXLY_CORRECT CDPATH BLOCKSIZE "
+    + "BLOCK_SIZE DF_BLOCK_SIZE DU_BLOCK_SIZE QUOTING_STYLE"
+
   /// Wraps a command so that it prints start and end markers on standard output and standard error.
   /// The start markers follow anything that the node's startup files print, and carry the shell's
   /// process ID. The end markers carry the exit status.
@@ -55,7 +61,8 @@ package enum RemoteCommand {
     let command =
       switch interpreter {
       case .loginShell: runner
-      case .rootBash(let sudo): sudo + "bash -c " + (try ShellCommand.quoted(runner))
+      case .rootBash(let sudo):
+        sudo + "bash -c " + (try ShellCommand.quoted("\(resetEnvironment);\(runner)"))
       }
     return (command, Array("\(script)\(isLine ? "\n" : "")\(nonce)\n".utf8))
   }

@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgePrograms
 internal import Glibc
 internal import Subprocess
 internal import SystemPackage
@@ -83,8 +84,7 @@ package enum BootFiles {
     // Only xz needs an option to ignore data after its stream, such as a boot configuration.
     let options = program == "xz" ? ["-t", "--single-stream"] : ["-t"]
     let result = try await Subprocess.run(
-      .name(program), arguments: Arguments(options),
-      environment: .inherit.updating(["LC_ALL": "C"]),
+      .program(program, options),
       input: .fileDescriptor(initrd.file, closeAfterSpawningProcess: false), output: .discarded,
       error: .string(limit: 1 << 16))
     return FileStructure.Damage(reportedIn: result.standardError)

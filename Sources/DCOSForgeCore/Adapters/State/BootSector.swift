@@ -1,3 +1,4 @@
+import ForgePrograms
 internal import Subprocess
 
 /// The first sector of the disk in a qcow2 image.
@@ -30,7 +31,7 @@ enum BootSector {
   /// and is followed by other data.
   private static func output(of program: String, for input: [UInt8]) async -> [UInt8] {
     let result = try? await Subprocess.run(
-      .name(program), arguments: ["-dc"], input: .array(input), output: .bytes(limit: 8 << 20),
+      .program(program, ["-dc"]), input: .array(input), output: .bytes(limit: 8 << 20),
       error: .discarded)
     return result?.standardOutput ?? []
   }

@@ -1,5 +1,6 @@
 import ForgeKeys
 import ForgeModel
+import ForgePrograms
 import ForgeSupport
 internal import FoundationEssentials
 internal import Subprocess
@@ -84,8 +85,7 @@ struct DockerArchive: Codable {
   private static func member(_ name: String, of path: String) async -> Member {
     guard !name.contains("\0"),
       let result = try? await Subprocess.run(
-        .name("tar"), arguments: ["-xO", "--force-local", "-f", path, "--", name],
-        environment: .inherit.updating(["TAR_OPTIONS": "", "LC_ALL": "C"]),
+        .program("tar", ["-xO", "--force-local", "-f", path, "--", name]),
         output: .bytes(limit: 1 << 20), error: .string(limit: 1 << 20))
     else { return .unreadable(nil) }
     if result.terminationStatus.isSuccess { return .content(Data(result.standardOutput)) }

@@ -2,6 +2,7 @@ import ForgeEngine
 import ForgeKeys
 import ForgeModel
 import ForgePorts
+import ForgePrograms
 import ForgeSupport
 internal import FoundationEssentials
 internal import Glibc
@@ -90,7 +91,7 @@ struct Download: Sendable {
       let length = header("content-length").flatMap { Int64($0) }
       if offset > 0, offset == length { return }
       let result = try await Subprocess.run(
-        .name("curl"), arguments: Arguments(curlArguments(from: offset)),
+        .program("curl", curlArguments(from: offset)),
         input: .string(curlConfiguration),
         output: .fileDescriptor(file, closeAfterSpawningProcess: false),
         error: .string(limit: 1 << 16))

@@ -1,6 +1,7 @@
 package import ForgeEvents
 package import ForgeKeys
 package import ForgeModel
+import ForgePrograms
 internal import FoundationEssentials
 internal import Subprocess
 internal import SystemPackage
@@ -17,7 +18,7 @@ package enum EvidenceArchive {
     do {
       try writeFiles(bundle, in: directory)
       let result = try await Subprocess.run(
-        .name("tar"), arguments: ["-C", directory, "-czf", "-", bundle.name],
+        .program("tar", ["-C", directory, "-czf", "-", bundle.name]),
         output: .fileDescriptor(archive.file, closeAfterSpawningProcess: false),
         error: .string(limit: 1 << 16))
       guard result.terminationStatus.isSuccess else {

@@ -1,5 +1,6 @@
 package import ForgeModel
 package import ForgeNodeProtocol
+import ForgePrograms
 import ForgeSupport
 import FoundationEssentials
 import Glibc
@@ -129,8 +130,7 @@ package final class InstallerParts: Sendable {
     defer { try? file.close() }
     var failure: ForgeError?
     let result = try await Subprocess.run(
-      .name(program), arguments: Arguments(arguments),
-      environment: .inherit.updating(["TAR_OPTIONS": "", "XZ_OPT": ""]), input: .inputWriter,
+      .program(program, arguments), input: .inputWriter,
       output: .fileDescriptor(file, closeAfterSpawningProcess: false),
       error: .string(limit: 1 << 16)
     ) { process in

@@ -1,5 +1,6 @@
 import ForgeModel
 import ForgeNodeProtocol
+import ForgePrograms
 import ForgeSupport
 import Glibc
 import Subprocess
@@ -76,16 +77,11 @@ struct Tarball {
     _ options: [String], _ each: ([UInt8]) throws(ForgeError) -> Void
   ) async throws(ForgeError) {
     let options = options + (isPlain ? [] : ["-z"])
-    // Detached from the terminal, because the first Ctrl-C lets a running step finish.
-    var detached = PlatformOptions()
-    detached.createSession = true
     let complaint: String
     do {
       let result = try await Subprocess.run(
-        .name("tar"), arguments: Arguments(options + ["--force-local", "-f", path]),
-        // In a UTF-8 locale, tar prints non-ASCII names without escaping them.
-        environment: .inherit.updating(["TAR_OPTIONS": "", "LC_ALL": "C.UTF-8", "LANGUAGE": ""]),
-        platformOptions: detached, input: .none, output: .sequence, error: .string(limit: 1 << 20)
+        .program("tar", options + ["--force-local", "-f", path], detached: true),
+        input: .none, output: .sequence, error: .string(limit: 1 << 20)
       ) { process in
         do {
           for try await buffer in process.standardOutput {

@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgePrograms
 internal import FoundationEssentials
 internal import Glibc
 internal import Subprocess
@@ -47,7 +48,7 @@ extension Workstation {
     var rules: String?
     for words in listings where geteuid() == 0 {
       let answer = try? await Subprocess.run(
-        .name(words[0]), arguments: Arguments(Array(words.dropFirst())),
+        .program(words[0], Array(words.dropFirst())),
         output: .string(limit: 1 << 24), error: .discarded)
       guard let answer, answer.terminationStatus.isSuccess else { continue }
       rules = (rules ?? "") + answer.standardOutput
@@ -58,7 +59,7 @@ extension Workstation {
   package func withClock() async -> Workstation {
     var workstation = self
     let answer = try? await Subprocess.run(
-      .name("timedatectl"), arguments: ["show", "--property=NTPSynchronized", "--value"],
+      .program("timedatectl", ["show", "--property=NTPSynchronized", "--value"]),
       output: .string(limit: 4096), error: .string(limit: 4096))
     switch answer?.standardOutput.prefix(while: \.isLetter) {
     case "yes": workstation.isClockSynchronised = true

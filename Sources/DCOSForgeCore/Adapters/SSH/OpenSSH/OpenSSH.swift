@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgePrograms
 import ForgeSupport
 import FoundationEssentials
 import Subprocess
@@ -13,21 +14,6 @@ package enum OpenSSH {
       "RemoteCommand=none", "RequestTTY=no", "LogLevel=ERROR",
     ]
     return (more + always).flatMap { ["-o", $0] }
-  }
-
-  /// Resolves `ssh` in `PATH`. If it were given only the name, Subprocess would spawn a process for
-  /// each `PATH` directory before the right one.
-  static func program() async -> Executable {
-    let name = Executable.name("ssh")
-    return (try? await name.resolveExecutablePath(in: .inherit)).map(Executable.path) ?? name
-  }
-
-  /// The options that detach `ssh` from the terminal, so that dcosforge alone handles Ctrl-C and a
-  /// jump host's `ssh` cannot prompt.
-  static var platformOptions: PlatformOptions {
-    var options = PlatformOptions()
-    options.createSession = true
-    return options
   }
 
   // MARK: ssh_config
@@ -109,7 +95,7 @@ package enum OpenSSH {
   ) async throws(ForgeError) -> (isSuccess: Bool, output: String, error: String) {
     do {
       let result = try await Subprocess.run(
-        await program(), arguments: Arguments(words), platformOptions: platformOptions,
+        .program("ssh", words, detached: true),
         output: .string(limit: 1 << 20), error: .string(limit: 1 << 20))
       return (result.terminationStatus.isSuccess, result.standardOutput, result.standardError)
     } catch {

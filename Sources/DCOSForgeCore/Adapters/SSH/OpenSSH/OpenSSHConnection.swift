@@ -1,5 +1,6 @@
 import ForgeModel
 import ForgePorts
+import ForgePrograms
 import ForgeSupport
 import Subprocess
 
@@ -107,10 +108,11 @@ final class OpenSSHConnection: CommandChannel {
     _ request: CommandRequest, _ options: [String], _ input: InputReader?, _ output: OutputHandler?,
     starting: () -> Void = {}
   ) async throws(ForgeError) -> FramedCommand {
-    var platform = OpenSSH.platformOptions
+    let words = options + login + [String(decoding: request.line, as: UTF8.self)]
+    var ssh = await Configuration.program("ssh", words, detached: true)
     // On cancellation, delay killing `ssh`, so that there is time to send SIGHUP to the remote
     // command. The teardown step sends SIGCONT because that signal has no effect.
-    platform.teardownSequence = [
+    ssh.platformOptions.teardownSequence = [
       .send(signal: .resume, allowedDurationToNextStep: Self.hangUpTimeout * 2)
     ]
     var command = FramedCommand(request, endpoint: endpoint)
@@ -118,11 +120,8 @@ final class OpenSSHConnection: CommandChannel {
     starting()
     do {
       try Task.checkCancellation()
-      let words = options + login + [String(decoding: request.line, as: UTF8.self)]
       let end = try await Subprocess.run(
-        await OpenSSH.program(), arguments: Arguments(words), platformOptions: platform,
-        input: .inputWriter,
-        output: .sequence, error: .sequence
+        ssh, input: .inputWriter, output: .sequence, error: .sequence
       ) { process in await drive(process, &command, &slot, input, output) }
       // ssh exits with 255 for its own errors.
       if command.result == nil, case .exited(let status) = end.terminationStatus, status != 255 {

@@ -2,6 +2,7 @@ import ForgeClusterAccess
 package import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
+import ForgePrograms
 import ForgeSSH
 import ForgeState
 import ForgeSupport
@@ -14,6 +15,7 @@ extension Copy {
   /// A script that unpacks a tar archive from standard input into `$1`. An existing directory keeps
   /// its mode and its other files.
   private static let unpack = """
+    \(RemoteCommand.resetEnvironment)
     umask 022
     if [ -d "$1" ]; then keep=--no-overwrite-dir
     else
@@ -22,6 +24,9 @@ extension Copy {
     fi
     exec tar -x -p $keep -C "$1" -f -
     """
+
+  /// A script that writes the directory `$1` to standard output as a tar archive.
+  private static let pack = RemoteCommand.resetEnvironment + #"; exec tar -C "$1" -cf - ."#
 
   /// The most bytes to keep of what `tar` on a node prints to standard error.
   private static let errorOutputLimit = 4096
@@ -86,7 +91,7 @@ extension Copy {
     }
     let archive = try Spool()
     let limit = limit ?? (DirectoryInfo(path: Spool.directory).room?.bytes ?? .max) / 2
-    let line = try sudo(on: node) + ShellCommand.line(["tar", "-C", path, "-cf", "-", "."])
+    let line = try sudo(on: node) + ShellCommand.line(["sh", "-c", Self.pack, "sh", path])
     // `tar` exits with status 1 if a file changed while it was being read, which is normal for
     // logs.
     let errorOutput = try await run(
@@ -190,7 +195,7 @@ extension Copy {
         FilePath("/dev/null"), .readWrite, options: .closeOnExec)
       defer { try? nullDevice.close() }
       let ended = try await Subprocess.run(
-        .name("tar"), arguments: Arguments(words),
+        .program("tar", words),
         input: .fileDescriptor(input ?? nullDevice, closeAfterSpawningProcess: false),
         output: .fileDescriptor(output ?? nullDevice, closeAfterSpawningProcess: false),
         error: .string(limit: 1 << 16))

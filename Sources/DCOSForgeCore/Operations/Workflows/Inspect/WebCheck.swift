@@ -1,5 +1,6 @@
 package import ForgeModel
 package import ForgeNodeProtocol
+import ForgePrograms
 import Subprocess
 
 /// A probe with `curl` of whether a browser on the workstation could open web pages.
@@ -33,8 +34,7 @@ package struct WebCheck: Sendable {
     let words = ["-q", "-sS", "-m", "\(limit)", "--noproxy", "*", "-o", "/dev/null"]
     do {
       let result = try await Subprocess.run(
-        .name("curl"),
-        arguments: Arguments(words + socketArguments + ["-w", "%{http_code}", "--", url]),
+        .program("curl", words + socketArguments + ["-w", "%{http_code}", "--", url]),
         output: .string(limit: 4096), error: .string(limit: 4096))
       var status = 1
       if case .exited(let code) = result.terminationStatus { status = Int(code) }
