@@ -52,6 +52,27 @@ import Testing
     #expect(try await connect(login).run(.shell("true"), timeout: .seconds(60)).succeeded)
   }
 
+  @Test(arguments: ["site operator/known hosts", "site /known_hosts", "site"])
+  func trustedHostKeyGoesOnlyToTheFileThatSSHReads(_ name: String) async throws {
+    let login = try server.operatorLogin()
+    let homes = server.directory + "/homes"
+    try FileManager.default.createDirectory(
+      atPath: homes + "/site ", withIntermediateDirectories: true)
+    try configure("UserKnownHostsFile \"\(homes)/\(name)\" \"\(homes)/\(name)2\"")
+    try OpenSSH.trust(try #require(try await OpenSSH.offeredKey(of: login)))
+    let written = try FileManager.default.subpathsOfDirectory(atPath: homes)
+    #expect(Set(written).subtracting(["site ", "site operator"]) == [name])
+    #expect(try await connect(login).run(.shell("true"), timeout: .seconds(60)).succeeded)
+  }
+
+  @Test(arguments: ["none", "/dev/null"])
+  func hostKeyIsNotSavedIfSSHReadsNoFile(_ file: String) async throws {
+    let login = try server.operatorLogin()
+    try configure("UserKnownHostsFile \(file)")
+    let key = try #require(try await OpenSSH.offeredKey(of: login))
+    expectError(.configuration, "its host key cannot be saved") { try OpenSSH.trust(key) }
+  }
+
   @Test func changedHostKeyAndRefusedLoginHaveDifferentErrorCodes() async throws {
     let other = try KeyPair.generate(comment: "other")
     #expect(await refusal(try server.operatorLogin(knowing: other)) == .hostKeyChanged)

@@ -2,6 +2,7 @@ package import ForgeModel
 import ForgePrograms
 import ForgeSupport
 import FoundationEssentials
+import Glibc
 import Subprocess
 import SystemPackage
 
@@ -56,7 +57,8 @@ package enum OpenSSH {
     try? scratch.close()
     defer { try? FileManager.default.removeItem(atPath: path) }
     let scan = [
-      "UserKnownHostsFile=\"\(path)\"", "StrictHostKeyChecking=no", "ControlPath=none",
+      "UserKnownHostsFile=\(try SSHClientConfig.quoted(path))", "StrictHostKeyChecking=no",
+      "ControlPath=none",
       "PreferredAuthentications=none", "ConnectTimeout=20", "ServerAliveInterval=10",
     ]
     _ = try await run(options(scan) + login.arguments + ["true"])
@@ -64,16 +66,35 @@ package enum OpenSSH {
       decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
     let words = lines.split(whereSeparator: \.isWhitespace)
     guard words.count >= 3, let blob = Data(base64Encoded: String(words[2])),
-      let file = try await settings(of: login)["userknownhostsfile"]?.first?.split(separator: " ")
-        .first
+      let files = try await settings(of: login)["userknownhostsfile"]?.first
     else { return nil }
     return OfferedKey(
       host: login.host, fingerprint: "\(words[1]) \(HostKey.fingerprint(ofBlob: Array(blob)))",
-      lines: lines, file: String(file).expandingHome(ProcessInfo.processInfo.environment))
+      lines: lines, file: firstFile(in: files))
+  }
+
+  /// Returns the first of the paths that `ssh -G` prints, which it joins with spaces and does not
+  /// quote. A space ends a path only if another begins after it, and the longest such reading whose
+  /// directory exists wins.
+  static func firstFile(in list: String) -> String {
+    let readings = list.ranges(of: #/ (?=[/~])/#).map { String(list[..<$0.lowerBound]) } + [list]
+    let path =
+      readings.last {
+        FileManager.default.fileExists(atPath: FilePath($0).removingLastComponent().string)
+      } ?? readings[0]
+    // Before OpenSSH 8.4, the tilde is still there. ssh expands it without regard to HOME.
+    guard let account = unsafe getpwuid(getuid()) else { return path }
+    return path.expandingHome(["HOME": unsafe String(cString: account.pointee.pw_dir)])
   }
 
   /// Appends a key to the operator's known_hosts, as `ssh` does after its own prompt.
   package static func trust(_ key: OfferedKey) throws(ForgeError) {
+    guard !["none", "/dev/null"].contains(key.file) else {
+      throw ForgeError(
+        .configuration, "its host key cannot be saved", on: key.host,
+        observed: "UserKnownHostsFile is \(key.file)",
+        next: [.external(.changeArguments, "name a file for this host in your ssh_config")])
+    }
     let path = FilePath(key.file)
     let last = FileManager.default.contents(atPath: key.file)?.last ?? 0x0A
     do {
