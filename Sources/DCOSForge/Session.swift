@@ -165,7 +165,7 @@ struct Session {
 
   private func leaseStores() -> [(host: String, store: any LeaseStore)] {
     guard spec.imported == nil else {
-      return [("", MasterLeaseStore(spec, keys: keys, shell: OpenSSHShell()))]
+      return [("", MasterLeaseStore(spec, keys: keys, shell: OpenSSHShell(for: spec)))]
     }
     // Sort by URI, so that all runs take the leases in the same order, however their cluster files
     // list the hypervisors.
@@ -180,7 +180,7 @@ struct Session {
   ) throws(ForgeError) -> ForgeContext {
     let shell: any RemoteShell =
       spec.imported != nil
-      ? OpenSSHShell()
+      ? OpenSSHShell(for: spec)
       : try SSHShell(
         identity: identity ?? user,
         tunnel: spec.jumpHost.map { HostLink(to: $0).tunnel(within: limit?.duration) })

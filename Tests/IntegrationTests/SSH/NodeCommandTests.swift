@@ -218,6 +218,29 @@ extension SSHServerTests {
       #expect(printed.standardOutput == hostileWords.map { "<\($0)>" }.joined(), "\(printed)")
     }
 
+    @Test(arguments: [false, true])
+    func sshAndItsPrintedConfigIgnoreTheOperatorsSharedConnections(isImported: Bool) async throws {
+      let scratch = try Scratch()
+      var node = Samples.spec.nodes[0]
+      if isImported {
+        node.existing = ExistingMachine(hostKey: [])
+        node.existing?.login = OperatorLogin().at("m1")
+      }
+      let client = try SSHClientConfig(Samples.spec, userKeyPath: "/k", knownHostsPath: "/h")
+      let sharing = "Host *\n  ControlMaster auto\n  ControlPath /shared-%r@%h:%p\n"
+      let (own, both) = (scratch.file("own"), scratch.file("both"))
+      try sharing.write(toFile: own, atomically: true, encoding: .utf8)
+      try (client.text(for: [node]) + sharing).write(
+        toFile: both, atomically: true, encoding: .utf8)
+      let direct = [own] + client.arguments(for: node, command: nil).dropFirst()
+      for (words, shares) in [
+        (direct, false), ([both, "\(node.name)"], false), ([both, "x"], true),
+      ] {
+        let shown = try await Programs.openSSH("ssh", ["-G", "-F"] + words)
+        #expect(shown.succeeded && shown.standardOutput.contains("/shared-") == shares, "\(words)")
+      }
+    }
+
     @Test func sshRejectsNodeWithDifferentHostKey() async throws {
       let cluster = try await LoopbackCluster()
       let directory = cluster.scratch.file("keys")

@@ -21,7 +21,7 @@ import Testing
   private func connect(_ login: OperatorLogin) async throws -> any NodeConnection {
     var endpoint = try server.endpoint()
     endpoint.login = login
-    return try await OpenSSHShell(directory: server.directory)
+    return try await OpenSSHShell(for: nil, directory: server.directory)
       .connect(to: endpoint, timeout: .seconds(60))
   }
 
@@ -71,6 +71,21 @@ import Testing
     try configure("UserKnownHostsFile \(file)")
     let key = try #require(try await OpenSSH.offeredKey(of: login))
     expectError(.configuration, "its host key cannot be saved") { try OpenSSH.trust(key) }
+  }
+
+  @Test func clustersWithTheSameLoginDoNotShareAConnection() async throws {
+    var endpoint = try server.endpoint()
+    endpoint.login = try server.operatorLogin()
+    var clients: [String] = []
+    for id in ["north", "south"] {
+      var spec = Samples.spec
+      spec.imported = ImportedSpec(clusterID: id)
+      let node = try await OpenSSHShell(for: spec, directory: server.directory)
+        .connect(to: endpoint, timeout: .seconds(60))
+      clients.append(
+        try await node.run(.shell("echo $SSH_CLIENT"), timeout: .seconds(60)).standardOutput)
+    }
+    #expect(clients[0] != clients[1])
   }
 
   @Test func changedHostKeyAndRefusedLoginHaveDifferentErrorCodes() async throws {

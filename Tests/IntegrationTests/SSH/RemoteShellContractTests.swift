@@ -35,7 +35,7 @@ extension RemoteShellBackEnd {
     unreachableEndpoint.login?.port = try SSHServer.closedPort()
     try await body(
       RemoteShellWorld(
-        shell: OpenSSHShell(directory: server.directory), endpoint: endpoint,
+        shell: OpenSSHShell(for: nil, directory: server.directory), endpoint: endpoint,
         unreachableEndpoint: unreachableEndpoint,
         waitForSleep: { await waitForSleep(on: server) },
         breakConnections: { killSessions(of: server) }))

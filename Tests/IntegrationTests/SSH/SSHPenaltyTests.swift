@@ -29,7 +29,7 @@ import Testing
   }
 
   private func shell(isOpenSSH: Bool) throws -> any RemoteShell {
-    isOpenSSH ? OpenSSHShell(directory: server.directory) : try server.shell()
+    isOpenSSH ? OpenSSHShell(for: nil, directory: server.directory) : try server.shell()
   }
 
   /// Returns a listener that drops each connection as `drop_connection` in OpenSSH's sshd.c does.
@@ -85,7 +85,7 @@ import Testing
 
   @Test func jumpHostThatRefusesLoginIsNotRetriedForEachNode() async throws {
     let refused = RefusedLogins(headStart: .seconds(3600), pause: .seconds(3600))
-    let shell = OpenSSHShell(directory: server.directory, refused: refused)
+    let shell = OpenSSHShell(for: nil, directory: server.directory, refused: refused)
     let login = try server.operatorLogin()
     let endpoints = try (1...12).map { number in
       var endpoint = try server.endpoint()

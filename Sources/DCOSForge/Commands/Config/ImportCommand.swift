@@ -153,7 +153,7 @@ struct ImportCommand: AsyncParsableCommand {
       guess.route(through: jump)
     }
     Console.standard.printProgress("Inspecting the nodes …")
-    var reader = Import(shell: OpenSSHShell(), login: guess.common) {
+    var reader = Import(shell: OpenSSHShell(for: nil), login: guess.common) {
       (hosts) async throws(ForgeError) in try await HostKeyPrompt.verify(hosts, accepting: accepts)
     }
     reader.logins = guess.logins(to:)

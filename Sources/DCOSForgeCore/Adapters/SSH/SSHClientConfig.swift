@@ -35,6 +35,11 @@ package struct SSHClientConfig: Sendable {
     return "\"\(text)\""
   }
 
+  /// The setting that rules out a shared connection. ssh verifies no host key when it reuses one,
+  /// and a ControlPath such as `%r@%h:%p` is the same for clusters with the same addresses.
+  private static let unshared = (key: "ControlPath", value: "none")
+  private static let unsharedArguments = ["-o", "\(unshared.key)=\(unshared.value)"]
+
   private func options(_ node: NodeSpec) -> [(key: String, value: String)] {
     if let login = node.existing?.login {
       let settings: [(String, String?)] = [
@@ -42,7 +47,7 @@ package struct SSHClientConfig: Sendable {
         ("Port", login.port.map(String.init)), ("ProxyJump", login.jumpHost),
         ("IdentityFile", login.identityFile.flatMap { try? Self.quoted($0) }),
       ]
-      return settings.compactMap { key, value in value.map { (key, $0) } }
+      return settings.compactMap { key, value in value.map { (key, $0) } } + [Self.unshared]
     }
     let login = spec.ssh.login(of: node)
     return [
@@ -51,13 +56,13 @@ package struct SSHClientConfig: Sendable {
       ("PreferredAuthentications", "publickey"), ("UserKnownHostsFile", knownHosts),
       ("GlobalKnownHostsFile", "/dev/null"), ("StrictHostKeyChecking", "yes"),
       ("UpdateHostKeys", "no"), ("ForwardAgent", "no"), ("ForwardX11", "no"),
-      ("LogLevel", "ERROR"),
+      ("LogLevel", "ERROR"), Self.unshared,
     ] + (spec.jumpHost.map { [("ProxyCommand", Self.proxyCommand(through: $0))] } ?? [])
   }
 
   /// Returns a ProxyCommand through the hypervisor. ssh fills in the node's `%h` and `%p`.
   private static func proxyCommand(through host: HypervisorHost) -> String {
-    let words = (host.options + ["--", host.destination]).map { word in
+    let words = (unsharedArguments + host.options + ["--", host.destination]).map { word in
       "'" + word.replacing("'", with: "'\\''").replacing("%", with: "%%") + "'"
     }
     return "ssh -W %h:%p " + words.joined(separator: " ")
@@ -76,7 +81,7 @@ package struct SSHClientConfig: Sendable {
   /// Returns the arguments that run `ssh`. `command` must already be quoted for the node's shell.
   package func arguments(for node: NodeSpec, command: String?) -> [String] {
     if let login = node.existing?.login {
-      return ["ssh"] + login.arguments + (command.map { [$0] } ?? [])
+      return ["ssh"] + Self.unsharedArguments + login.arguments + (command.map { [$0] } ?? [])
     }
     let settings: [String] = options(node).flatMap { ["-o", "\($0.key)=\($0.value)"] }
     let rest: [String] = command.map { ["--", $0] } ?? []

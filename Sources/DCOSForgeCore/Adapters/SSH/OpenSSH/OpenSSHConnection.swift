@@ -19,7 +19,8 @@ final class OpenSSHConnection: CommandChannel {
   private static let attempts = 8
 
   init(
-    _ endpoint: NodeEndpoint, socketsIn directory: String, connectTimeout: Duration,
+    _ endpoint: NodeEndpoint, of cluster: String, socketsIn directory: String,
+    connectTimeout: Duration,
     queue: LoginQueue, refused: RefusedLogins
   ) {
     self.endpoint = endpoint
@@ -27,7 +28,8 @@ final class OpenSSHConnection: CommandChannel {
     self.queue = queue
     self.refused = refused
     let target = endpoint.login?.arguments ?? ["--", "\(endpoint.address)"]
-    let name = SHA256Sum(hashing: Array(target.joined(separator: "\0").utf8)).description.prefix(16)
+    let way = ([cluster] + target).joined(separator: "\0")
+    let name = SHA256Sum(hashing: Array(way.utf8)).description.prefix(16)
     sharing = ["ControlMaster=auto", "ControlPath=\(directory)/\(name)-node", "ControlPersist=15"]
       .flatMap { ["-o", $0] }
     login =

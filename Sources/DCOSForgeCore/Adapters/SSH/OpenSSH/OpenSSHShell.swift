@@ -6,15 +6,20 @@ import Glibc
 /// A shell that reaches the nodes of an imported cluster with the operator's own `ssh`, so that
 /// their agent, keys, certificates, jump hosts and known_hosts apply.
 package struct OpenSSHShell: RemoteShell {
+  /// What tells this cluster's shared logins from those of another with the same addresses.
+  private let cluster: String
   private let directory: String
   private let queue = LoginQueue()
   private let refused: RefusedLogins
 
-  package init(directory: String = "/tmp/dcosforge-\(getuid())") {
-    self.init(directory: directory, refused: RefusedLogins())
+  /// Creates a shell that reuses the logins of recent commands on the same cluster. Without a
+  /// cluster, as during `import`, it shares none with another shell.
+  package init(for spec: ClusterSpec?, directory: String = "/tmp/dcosforge-\(getuid())") {
+    self.init(for: spec, directory: directory, refused: RefusedLogins())
   }
 
-  init(directory: String, refused: RefusedLogins) {
+  init(for spec: ClusterSpec?, directory: String, refused: RefusedLogins) {
+    cluster = spec.map { "\($0.name) \($0.imported?.clusterID ?? "")" } ?? RemoteCommand.nonce()
     self.directory = directory
     self.refused = refused
   }
@@ -27,6 +32,7 @@ package struct OpenSSHShell: RemoteShell {
     // lead to that user's SSH connection.
     try PrivateFile.makeDirectory(directory)
     return OpenSSHConnection(
-      endpoint, socketsIn: directory, connectTimeout: timeout, queue: queue, refused: refused)
+      endpoint, of: cluster, socketsIn: directory, connectTimeout: timeout, queue: queue,
+      refused: refused)
   }
 }
