@@ -46,6 +46,9 @@ extension DCOSVersion {
   /// before, as in a drain.
   package var releasesVolumesOfGoneAgents: Bool { self >= DCOSVersion(1, 13, 0) }
 
+  /// Whether Marathon can wipe one instance of a pod (Marathon 1.6.544, `PodsResource.scala`).
+  package var wipesPodInstances: Bool { self >= DCOSVersion(1, 11, 5) }
+
   /// Whether Mesos removes at most one lost agent in 20 minutes (`MESOS_SLAVE_REMOVAL_RATE_LIMIT`
   /// in `gen/dcos-config.yaml`).
   package var limitsAgentRemoval: Bool { self < DCOSVersion(1, 12, 0) }

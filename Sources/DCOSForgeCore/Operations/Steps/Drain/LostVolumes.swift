@@ -171,6 +171,11 @@ struct LostVolumes {
       agentID != nil && $0.agentID == agentID
         || $0.host == address.description && !listed.isDisjoint(with: $0.volumes)
     }.map { instance in
+      guard !instance.isPod || context.spec.dcos.version.wipesPodInstances else {
+        return "pod \(instance.owner) waits for its persistent volume on \(node); before DC/OS "
+          + "1.11.5, Marathon cannot release a single instance: upgrade, or create the pod again, "
+          + "which erases the volumes of all its instances, also on healthy agents"
+      }
       // The advice has a condition, because once Marathon has moved the instance, the task's old ID
       // still selects it, and the command would wipe the new volume.
       let (kind, condition, place) =
@@ -182,7 +187,6 @@ struct LostVolumes {
       return "\(kind) \(instance.owner) waits for its persistent volume on \(node); if "
         + "\(condition), start it with an empty one: run "
         + "\(command: instance.releaseCommand)\(place)"
-        + (instance.isPod ? " (before Marathon 1.6.544, create the pod again instead)" : "")
     }
   }
 
@@ -191,6 +195,6 @@ struct LostVolumes {
     let subject = apps.isEmpty ? "apps" : apps.joined(separator: ", ")
     return "\(subject) may wait for persistent volumes on \(node); to start an instance with "
       + "empty ones, find its task at \(address) with `dcos marathon task list`, and run "
-      + "`dcos marathon task stop --wipe TASK`"
+      + "`dcos marathon task stop --wipe TASK`, which erases whatever volumes that task has"
   }
 }

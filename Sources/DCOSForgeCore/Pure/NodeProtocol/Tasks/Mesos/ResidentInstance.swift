@@ -38,8 +38,9 @@ package struct ResidentInstance: Hashable, Sendable {
   }
 }
 
-/// The instances with persistent volumes that Marathon knows, whether or not they run. Marathon 1.8
-/// and later omit an instance of a pod that waits to be launched again (`AppInfoBaseData.scala`).
+/// The instances with persistent volumes that Marathon knows, whether or not they run. DC/OS 1.13.0
+/// to 1.13.7, 2.0.0 and 2.0.1 omit an instance of a pod that waits to be launched again
+/// (`AppInfoBaseData.scala`).
 package struct ResidentsReport: Hashable, Sendable {
   private struct Volume: Decodable { var persistenceId: String }
   private struct Tasks: Decodable {
