@@ -23,6 +23,7 @@ struct TidyRule: Sendable, CustomTestStringConvertible {
     },
     TidyRule(
       name: "refusals have remedies, which say what they erase", findings: RemedyRule.findings),
+    TidyRule(name: "advice says what it destroys", findings: AdviceRule.findings),
     TidyRule(name: "programs start with a chosen environment") {
       ForbiddenCode.programs.findings(in: $0)
     },

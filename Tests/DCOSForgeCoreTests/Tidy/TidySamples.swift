@@ -52,6 +52,23 @@ extension TidySample {
       found: ["Sources/A.swift:1: .deleteVolume("],
       clean: ["Sources/A.swift": "gate.erase(a)", "Tests/A.swift": "host.deleteVolume(a, in: b)"]),
     TidySample(
+      rule: "advice says what it destroys",
+      planted: [
+        "Sources/A.swift": #"f("this deletes all: `docker system " + "prune`")"#,
+        "Sources/B.swift": #"f(.local(["dcos", "service", "shutdown", id]))"#,
+        "docs/a.md": "This erases a disk.\n\nIf it waits, create that\npod again.",
+      ],
+      found: [
+        "Sources/A.swift:1: never advise docker system prune",
+        "Sources/B.swift:1: say what is lost by dcos service shutdown",
+        "docs/a.md:3: say what is lost by create that pod again",
+      ],
+      clean: [
+        "Sources/A.swift":
+          #"f("`docker image prune` " + "deletes untagged images") // mkfs.xfs -f"#,
+        "docs/a.md": "This stops its containers:\n\n```\nsystemctl restart docker\n```",
+      ]),
+    TidySample(
       rule: "programs start with a chosen environment",
       planted: [coreFile: "Subprocess.run(\n  .name(a))\nrun(.path(a))\nexecv(a, b)"],
       found: ["\(coreFile):1: run( .name(", "\(coreFile):3: run(.path(", "\(coreFile):4: execv("],

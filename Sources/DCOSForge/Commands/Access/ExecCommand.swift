@@ -26,7 +26,7 @@ struct ExecCommand: AsyncParsableCommand {
         dcosforge exec --role agent --script tune.sh -- --dry-run
         dcosforge exec --all --stdin -- sh -c 'cat >>/etc/hosts' <hosts
         dcosforge exec --node 'lxzk0[1-3]' -- 'systemctl --failed | head'
-        dcosforge exec --all --parallel 10 --timeout 5m -- yum -y update
+        dcosforge exec --all --parallel 10 --timeout 5m -- yum -y install sysstat
       """)
 
   @OptionGroup var session: SessionOptions

@@ -56,7 +56,8 @@ struct AgentTransition {
         advice:
           "bring \(names) back (\(dcosforge: "diagnose")); if \(dcosforge: "services") lists "
           + "one that is "
-          + "gone for good, remove it with `dcos service shutdown ID`")
+          + "gone for good, remove it with `dcos service shutdown ID`, which kills its tasks on all "
+          + "agents and bars its ID from returning")
     }
   }
 
@@ -171,7 +172,9 @@ struct AgentTransition {
       observed: "Mesos lists a disconnected marathon beside the active one; the agent is DRAINING",
       next: [
         .external(
-          .fixNode, "stop that framework's tasks on all agents, then run \(dcosforge: "up")",
+          .fixNode,
+          "remove that framework for good, which kills its tasks on all agents, then run "
+            + "\(dcosforge: "up")",
           command: .local(["dcos", "service", "shutdown", id]))
       ], disposition: .final
     ).addingAdvice(alternative)

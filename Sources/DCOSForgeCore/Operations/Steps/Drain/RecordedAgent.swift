@@ -60,7 +60,8 @@ struct RecordedAgent {
     }
     let warning =
       "\(node) is not marked gone: \(reason); if its tasks stay unreachable, "
-      + "run `dcos node decommission` with that ID"
+      + "run `dcos node decommission` with that ID, after which it can never return and "
+      + "its persistent volumes are lost"
     return try await volumes.release(notGone: [warning], context)
   }
 

@@ -119,7 +119,9 @@ package struct AdoptImported: Sendable {
         node, "is already managed through another cluster file",
         claim.isEmpty ? "dcosforge created it" : claim.shortened(to: 200),
         .external(.changeArguments, "use that file"),
-        .external(.fixNode, "if it is lost, remove /var/lib/dcosforge on the node"))
+        .external(
+          .fixNode,
+          "if it is lost, move /var/lib/dcosforge aside on the node; it may hold saved data"))
     }
     var adoption = Adoption(claim: spec.claim(of: node.name))
     adoption.oldClaim = claim

@@ -20,7 +20,8 @@ extension KnownFaults {
         + "values",
       fix:
         "check again; if the problem persists, compare Exhibitor's server lists: a mixed "
-        + "ensemble must be rebuilt from scratch", command: .dcosforge("status --watch"),
+        + "ensemble must be rebuilt from scratch, which erases its data",
+      command: .dcosforge("status --watch"),
       source: "ZooKeeper: one leader per quorum"),
     KnownFault(
       "no-zookeeper-leader", "a ZooKeeper server is not part of a quorum",
@@ -222,7 +223,7 @@ extension KnownFaults {
       "xfs-ftype", "Docker's backing file system does not support overlay2",
       signs: [.init(.error, "ftype=1")],
       cause: "the XFS file system was created with ftype=0",
-      fix: "recreate the image's file system with mkfs.xfs -n ftype=1",
+      fix: "recreate the image's file system with mkfs.xfs -n ftype=1, which erases its files",
       command: .onNode("xfs_info /"),
       source: "dcos/dcos gen/build_deploy/bash.py, pull requests 2768, 2822"),
     KnownFault(

@@ -89,7 +89,8 @@ extension KnownFaults {
       signs: [.init(.error, "'libvirt' zone is missing", "can't find the 'libvirt' zone")],
       cause: "firewalld was not reloaded after libvirt was installed, or is older than 0.7",
       fix:
-        "reload firewalld, after reinstalling libvirt's network driver if the zone stays missing",
+        "reload firewalld, which deletes the rules that are not permanent; reinstall libvirt's "
+        + "network driver first if the zone stays missing",
       cure: .onHypervisor("firewall-cmd --reload"),
       command: .onHypervisor("firewall-cmd --get-zones"),
       source: "libvirt src/network/bridge_driver_linux.c"),

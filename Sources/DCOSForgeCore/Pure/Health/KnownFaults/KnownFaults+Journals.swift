@@ -189,8 +189,8 @@ extension KnownFaults {
         "the overlay module is missing, XFS has ftype=0, or /var/lib/docker contains another "
         + "driver's data",
       fix:
-        "run `modprobe overlay`, or remove the other driver's directory (its images will be "
-        + "lost); XFS needs ftype=1", command: .onNode("ls /var/lib/docker"),
+        "run `modprobe overlay`, or remove the other driver's directory (its images and "
+        + "containers will be lost); XFS needs ftype=1", command: .onNode("ls /var/lib/docker"),
       source: "moby/moby layer/layer_store.go"),
     KnownFault(
       "docker-network", "Docker cannot set up its network",

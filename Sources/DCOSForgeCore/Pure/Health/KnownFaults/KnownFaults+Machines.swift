@@ -5,8 +5,20 @@ import ForgeModel
 extension KnownFaults {
   private static let silentNode: [Remedy] = [
     .fix("node-silent", "wait if the node is booting; otherwise check its console and network"),
-    .fix("node-silent", "if the console shows that it is hung", command: .virsh("reset DOMAIN")),
+    .fix(
+      "node-silent", "if the console shows that it is hung, reset it, which loses unwritten data",
+      command: .virsh("reset DOMAIN")),
   ]
+
+  /// Networks are not pruned, because the overlay's are idle between tasks. Tagged images are not,
+  /// because a node may be unable to pull them again.
+  private static let freeingSpace =
+    "`docker image prune` deletes untagged images, and `docker container prune` stopped "
+    + "containers with their files; leave /var/lib/dcos and /var/lib/mesos alone, whose sandboxes "
+    + "also lead to persistent volumes"
+
+  private static let restartDocker = Remedy.run(
+    .onNode("systemctl restart docker"), to: "restart Docker, which stops its containers")
 
   private static let mtuProbing = AdvisedCommand.exec(
     "sysctl -w net.ipv4.tcp_mtu_probing=2", onEvery: nil)
@@ -100,7 +112,8 @@ extension KnownFaults {
       cause:
         "a machine was assigned an address that is already in use; packets for that address "
         + "reach either machine",
-      fix: "remove the address from the machine that should not have it: `ip address del`",
+      fix: "remove the address from the machine that should not have it: `ip address del`, which "
+        + "also deletes the routes that need it",
       command: .exec("ip -4 -o address show", onEvery: nil),
       source: "RFC 5227: address conflict detection"),
     KnownFault(
@@ -279,13 +292,14 @@ extension KnownFaults {
         "the kernel remounted it to protect the data after a disk or file system error, or it "
         + "was remounted manually",
       fix: "check the kernel log; after a disk error, unmount that file system and "
-        + "repair it with fsck; otherwise remount it, as with `mount -o remount,rw /`",
+        + "repair it with fsck, which may lose damaged files; otherwise remount it, as with "
+        + "`mount -o remount,rw /`",
       command: .onNode("dmesg"), orWipe: true,
       source: "ext4(5): errors=remount-ro"),
     KnownFault(
       "inodes-gone", "a file system has no inodes left",
       cause: "too many small files, usually Docker layers or Mesos sandboxes",
-      fix: "delete unneeded files; `docker system prune` keeps running containers",
+      fix: "delete unneeded files: " + freeingSpace,
       command: .onNode("df -i"), source: "statfs(2)"),
     KnownFault(
       "disk-full", "a file system is full",
@@ -300,15 +314,16 @@ extension KnownFaults {
         "logs, images or sandboxes filled the disk; ZooKeeper and the replicated log stop when "
         + "a write fails",
       fix:
-        "free up space on that file system, as with `docker system prune` or `journalctl "
-        + "--vacuum-size=200M` if it holds their files; failed units then restart by themselves",
+        "free up space on that file system, and failed units restart by themselves: `journalctl "
+        + "--vacuum-size=200M` deletes the oldest logs, " + freeingSpace,
       command: .onNode("df -h"), source: "write(2): ENOSPC"),
     KnownFault(
       "io-error", "a file system that DC/OS writes to returns I/O errors",
       cause: "XFS shuts down after a disk error or corruption, until it is mounted again",
       fix:
         "check the kernel log and the disk, then restart the node; if the file "
-        + "system does not mount, run xfs_repair", command: .onNode("dmesg"),
+        + "system does not mount, run xfs_repair, which may lose damaged files",
+      command: .onNode("dmesg"),
       next: [.run("restart NODE")],
       source: "Linux fs/xfs/xfs_iops.c, xfs_vn_getattr"),
     KnownFault(
@@ -335,29 +350,34 @@ extension KnownFaults {
       "mount-hangs", "a mounted file system is not responding",
       cause:
         "a network file system lost its server; any process that accesses it blocks indefinitely",
-      fix: "restore the file server, or unmount the file system with umount -l",
+      fix: "restore the file server, or detach the file system with umount -l, which may lose "
+        + "unwritten data",
       command: .onNode("cat /proc/mounts"), source: "nfs(5): hard mounts"),
     KnownFault(
       "docker-stuck", "Docker is running but not responding",
       cause: "the daemon is deadlocked or starved of resources, or containerd has exited",
       fix: "restart Docker; this stops its containers unless live-restore is enabled",
       command: .onNode("systemctl restart docker"),
-      next: [.run(.onNode("systemctl restart docker"))],
+      next: [restartDocker],
       source: "Docker Engine API: /_ping"),
     KnownFault(
       "docker-chains-gone", "Docker's iptables chains are missing",
       cause: "firewalld or iptables-restore flushed or reloaded the rules after Docker started",
-      fix: "restart Docker, which recreates the chains", command: .onNode("iptables -S"),
-      next: [.run(.onNode("systemctl restart docker"))],
+      fix: "restart Docker, which recreates the chains and stops its containers",
+      command: .onNode("iptables -S"), next: [restartDocker],
       source: "Docker and iptables"),
     KnownFault(
       "firewalld-on", "firewalld is running",
       cause:
         "DC/OS needs all ports open between nodes; firewalld closes them and rewrites Docker's "
         + "rules",
-      fix: "stop and disable it: \(dcosforge: "up") does both",
+      fix: "stop and disable it, which deletes all iptables rules: \(dcosforge: "up") does both",
       command: .onNode("systemctl disable --now firewalld"),
-      next: [.run(.onNode("systemctl disable --now firewalld"))],
+      next: [
+        .run(
+          .onNode("systemctl disable --now firewalld"),
+          to: "stop it, which deletes all iptables rules")
+      ],
       source: "DC/OS system requirements"),
     KnownFault(
       "packet-loss", "an iptables rule drops a percentage of packets",

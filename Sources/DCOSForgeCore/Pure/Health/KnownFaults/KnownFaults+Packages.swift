@@ -50,7 +50,8 @@ extension KnownFaults {
       cause:
         "the image already has a different Docker, podman or runc, or the repositories are for "
         + "a different OS release",
-      fix: "remove the package named in the error, or use repositories for the image's OS release",
+      fix: "use repositories for the image's OS release, or remove the package named in the error; "
+        + "yum then also deletes the packages that depend on it",
       command: .onNode(["rpm", "-qa", "docker*", "podman*", "runc*", "containerd*"]),
       source: "rpm-software-management/yum yum/depsolve.py, yum/__init__.py"),
     KnownFault(

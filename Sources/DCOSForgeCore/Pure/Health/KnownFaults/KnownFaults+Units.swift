@@ -53,7 +53,8 @@ extension KnownFault {
   {
     let isGeneral = KnownFaults.units.contains { $0.id == id }
     let command = node.units.startCommand(for: unit, on: node.node)
-    let start = Remedy.run(command)
+    let start = Remedy.run(
+      command, to: command.sideEffect.isEmpty ? "" : "start it" + command.sideEffect)
     let own = isGeneral ? [] : next.filter { $0.command?.restartsUnit != true }
     var fault = self
     if isGeneral || own != next {
@@ -63,9 +64,10 @@ extension KnownFault {
     case nil:
       guard isGeneral else { return self }
       let restart = AdvisedCommand.exec(["systemctl", "restart", unit], on: node.node)
-      return advising(.run(restart, to: "restart it, as it hangs"))
+      return advising(.run(restart, to: "restart it, as it hangs" + restart.sideEffect))
     case .stopped:
-      fault = advising(start).advising(all: [start] + own, fix: "start it: \(command)")
+      fault = advising(start).advising(
+        all: [start] + own, fix: "start it\(command.sideEffect): \(command)")
     case .failing, .starting:
       guard own.isEmpty else { return own == next ? self : fault.advising(all: own) }
       let reason =
@@ -76,9 +78,11 @@ extension KnownFault {
     case .failed where own.isEmpty:
       let mend = Remedy.fix(id, "if it fails again, fix the error in its journal")
       fault = fault.advising(
-        all: [start, mend], fix: "start it again: \(command: command); \(mend.text)")
+        all: [start, mend],
+        fix: "start it again\(command.sideEffect): \(command: command); \(mend.text)")
     case .failed:
-      fault = fault.advising(all: own + [start], fix: "\(fix); then start it: \(command: command)")
+      fault = fault.advising(
+        all: own + [start], fix: "\(fix); then start it\(command.sideEffect): \(command: command)")
     case .unloadable:
       let restore = "unmask \(unit), or copy its file from a node with the same role; then start it"
       fault = fault.advising(all: unit == NodeUnits.docker ? [.run("up")] : [.fix(id, restore)])
@@ -89,6 +93,14 @@ extension KnownFault {
 }
 
 extension AdvisedCommand {
+  /// The end of a clause that announces what the command stops, or an empty string.
+  fileprivate var sideEffect: String {
+    let stopsDocker = steps.contains {
+      $0.contains(NodeUnits.docker) && ($0.contains("stop") || $0.contains("restart"))
+    }
+    return stopsDocker ? ", which stops Docker's containers" : ""
+  }
+
   fileprivate var restartsUnit: Bool {
     steps.contains { $0.starts(with: ["systemctl", "restart"]) }
   }

@@ -29,7 +29,8 @@ extension KnownFaults {
         + "2.0, does not start while it exists: the data may be partially migrated",
       fix:
         "restore a snapshot, or rebuild the cluster with the old version and restore the "
-        + "pre-upgrade backup; see the upgrading guide (`man dcosforge`)",
+        + "pre-upgrade backup; both lose the changes since then; see the upgrading guide "
+        + "(`man dcosforge`)",
       command: .dcosforge("logs NODE --component marathon"),
       source: "mesosphere/marathon ZkPersistenceStore.scala, pull request 5662"),
     KnownFault(
@@ -68,7 +69,7 @@ extension KnownFaults {
       cause:
         "DC/OS 2.1 and later write cluster-store to /etc/docker/daemon.json on agents; Docker "
         + "23 no longer supports it",
-      fix: "downgrade Docker, for example to 19.03.5 or 18.09.9",
+      fix: "downgrade Docker, for example to 19.03.5 or 18.09.9, which stops its containers",
       command: .onNode("cat /etc/docker/daemon.json"),
       source:
         "dcos/dcos packages/calico/extra/create-calico-docker-network.py; moby/moby 23.0 "

@@ -3,8 +3,8 @@ extension Remedy {
 
   package static let dropGoneAgentID = Remedy.external(
     .fixNode,
-    "copy the data of its persistent volumes, then remove /var/lib/mesos/slave/meta/slaves/latest "
-      + "on the node")
+    "copy the data of its persistent volumes, which Marathon may erase once the agent returns, "
+      + "then remove /var/lib/mesos/slave/meta/slaves/latest on the node")
 
   package static let restoreVolume = Remedy.external(
     .restoreVolume, "mount the pool's file system, or put the volume back")

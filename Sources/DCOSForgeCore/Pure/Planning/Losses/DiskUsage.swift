@@ -122,14 +122,17 @@ package struct DiskUsage: Sendable {
       let top = stack.max { files[$0]?.modified ?? 0 <= files[$1]?.modified ?? 0 } ?? overlay
       return .external(
         .mergeOverlay,
-        "merge the overlay if it holds the node's data, then " + removal,
+        "merge the overlay if it holds the node's data, which erases the disk's earlier state, then "
+          + removal,
         command: .onHypervisor(["qemu-img", "commit", "-b", path, top], uri: uri))
     }
     let target = user.disks.first { $0.chain.contains(overlay) }?.target ?? overlay
     // Without --base, libvirt would commit into the image that all nodes share.
     return user.uuid == uuid
       ? .external(
-        .mergeOverlay, "merge the snapshot while the VM runs, then delete its overlay",
+        .mergeOverlay,
+        "merge the snapshot while the VM runs, which erases the state that it saved, then delete "
+          + "its overlay",
         command: .virsh(["blockcommit", user.name, target, "--base", path, "--pivot"], uri: uri))
       : .external(
         .mergeOverlay, "make \(user.location) independent while it runs",

@@ -39,7 +39,8 @@ package struct NetworkUsage: Sendable {
       next: own.map {
         .external(
           .undefineDomain,
-          "if \($0.location) is not needed, shut it down and undefine it, which keeps its disks",
+          "if \($0.location) is not needed, shut it down and undefine it, which keeps its disks "
+            + "but deletes its saved memory and the records of its snapshots",
           command: .virsh(
             ["undefine", $0.name, "--managed-save", "--snapshots-metadata"],
             uri: identity.spec.uri(of: $0.hypervisor)))

@@ -442,7 +442,8 @@ struct HostChecks {
         .edit("for a new cluster, choose another name in network.name"),
         cluster == nil
           ? .external(
-            .moveForeignObject, "if it was defined for this cluster, stop and undefine it")
+            .moveForeignObject,
+            "if it was defined for this cluster, stop and undefine it, which disconnects its VMs")
           : .revert("if you changed `cluster`, revert that: a cluster cannot be renamed"),
       ], code: .machineForeign)
   }

@@ -243,7 +243,7 @@ struct KeptDiskReview {
       next: [
         .edit("add the hypervisor of its VM to the cluster file"),
         .external(
-          .removeCopy, "if that one is lost, accept the old data",
+          .removeCopy, "if that one is lost, accept the old data by deleting its mark",
           command: host.virsh(["vol-delete", "--pool", identity.poolName, metadataVolume])),
         .wipe(disk.node.description),
       ])

@@ -180,7 +180,8 @@ struct MissingDiskReview {
     let id = storage.metadata?.agentID ?? "OLD-AGENT-ID"
     let loss =
       "\(node) has lost its reservations, unless mesos_agent_work_dir is on a surviving disk; "
-      + "their apps wait until you run \(command: .local(["dcos", "node", "decommission", id]))"
+      + "their apps wait until you run \(command: .local(["dcos", "node", "decommission", id])), "
+      + "after which their persistent volumes are lost to them"
     return [loss]
       + storage.unreservedDisks.map {
         "without a reservation, \($0.mount) is not offered while it has files: save them with "

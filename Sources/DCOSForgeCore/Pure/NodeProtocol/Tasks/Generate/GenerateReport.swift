@@ -235,7 +235,9 @@ extension GenerateReport {
     if line.contains("is already in use by container") {
       return GenerationFinding(
         line,
-        advice: "remove the container of an earlier run: `docker ps -a`, then `docker rm -f`")
+        advice:
+          "the container that the message names is left from an earlier run: `docker rm -f NAME` "
+          + "deletes it with its files")
     }
     if line.contains("no space left on device") {
       return GenerationFinding(

@@ -180,10 +180,12 @@ extension PreflightFinding {
     if check.hasPrefix("group '") { return "`groupadd nogroup`" }
     if check.hasPrefix("port ") { return "stop and disable the listening process (`ss -lntup`)" }
     if check.contains("ftype=1") {
-      return "recreate that file system with `mkfs.xfs -n ftype=1`; Docker's overlay2 needs it"
+      return "recreate that file system with `mkfs.xfs -n ftype=1`, which erases its files; "
+        + "Docker's overlay2 needs it"
     }
     if check.contains("storage driver") {
-      return "set \"storage-driver\": \"overlay2\" in /etc/docker/daemon.json and restart Docker"
+      return "set \"storage-driver\": \"overlay2\" in /etc/docker/daemon.json and restart Docker, "
+        + "which stops its containers and hides those and the images of the old driver"
     }
     if check.hasPrefix("kernel module") {
       return "only DC/OS's storage service needs it; `modprobe` it if you use that"

@@ -62,7 +62,10 @@ package struct PrepareReport: Hashable, Sendable {
     case "docker:service", "docker:settings":
       .run(
         ["logs", node, "--component", "docker"], to: "Docker must run on overlay2; see its journal")
-    case "xfs": .external(.provideFile, "recreate the image's file system with mkfs.xfs -n ftype=1")
+    case "xfs":
+      .external(
+        .provideFile,
+        "recreate the image's file system with mkfs.xfs -n ftype=1, which erases its files")
     case "port:53":
       .external(
         .fixNode, "DC/OS serves DNS on port 53 of every node: stop the process that uses it")
