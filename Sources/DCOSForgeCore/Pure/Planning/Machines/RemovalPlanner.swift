@@ -158,9 +158,7 @@ struct RemovalPlanner {
   }
 
   func retirementSteps(requiring everything: [StepID]) -> [PlannedStep] {
-    guard request.extent.uninspected(of: spec).isEmpty, request.command.canRunStep(.retire) else {
-      return []
-    }
+    guard case .cluster = request.extent, request.command.canRunStep(.retire) else { return [] }
     var steps = inventory.departed.filter(\.metadata.mayRetire).map { (_, metadata) in
       step(
         .retire(metadata.node), reason: "removed from the cluster file; its disks are kept",
