@@ -2,6 +2,7 @@ import ForgeClusterAccess
 import ForgeEngine
 import ForgeHealth
 import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 import ForgeSupport
@@ -47,6 +48,11 @@ struct RestartStep: Step {
     }
     outcomes.append(try await DisksStep(node: node).run(context))
 
+    if isMember, case .broken(let why)? = try? await context.facts(of: node).dcos {
+      throw ForgeError(
+        .step, "has restarted, but its DC/OS installation is broken", on: "\(node.name)",
+        observed: why, next: [.repair], disposition: .final, code: .leftovers)
+    }
     if isMember, node.role.isAgent {
       outcomes.append(try await ReactivateStep(agent: node).run(context))
     }
