@@ -95,16 +95,16 @@ package struct KeptData: Sendable {
     }
     // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced. There
     // is no metadata at all if the pool was full, or a run was killed while rewriting it.
-    let isRetiredUnasked =
-      isRetired
-      && all.contains { $0.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil } == true }
+    let hasUnaskedDisk = older.contains {
+      $0.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil } == true
+    }
     let isUnknown =
       former?.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil }
       ?? (former != nil && inventory.spec.node(node)?.role.isAgent == true)
     let volumes =
       !owners.isEmpty
       ? "the persistent volumes of " + owners.joined(separator: ", ")
-      : isUnknown || isRetiredUnasked
+      : isUnknown || hasUnaskedDisk
         ? "any persistent volumes that it had; their apps are not recorded" : nil
     let left = older.filter { $0.isLeftByWipe && $0.generation < generation }
     if !left.isEmpty, !isRetired {
