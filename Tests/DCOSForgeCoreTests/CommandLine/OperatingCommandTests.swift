@@ -144,7 +144,7 @@ import Testing
   private static let curl = #"""
     for url; do :; done
     case $url in
-      http://10.1.1.50/capabilities) printf '%s' "$CAPABILITIES" ;;
+      http://10.1.1.50/capabilities) printf '%s' "$capabilities" ;;
       http://10.1.1.50/) printf '200' ;;
       *) printf '000'; exit 7 ;;
     esac
@@ -183,16 +183,16 @@ import Testing
   @Test func dcosCLICommandRunsClusterSetupAgainstTheRespondingMaster() async throws {
     try await Executable.inDirectory { tool in
       try installFakeProgram(tool, "curl", Self.curl)
-      var environment = environment(tool)
+      let environment = environment(tool)
       let missing = try await tool.run(["dcos-cli"], environment: environment)
       #expect(missing.status == .exited(3))
       #expect(missing.standardError.contains("github.com/dcos/dcos-cli"))
       try installFakeProgram(tool, "dcos", #"printf '<%s>' "$@"; exit 9"#)
-      environment["CAPABILITIES"] = "200"
+      try installFakeProgram(tool, "curl", "capabilities=200\n" + Self.curl)
       let open = try await tool.run(["dcos-cli"], environment: environment)
       #expect(open.status == .exited(9))
       #expect(open.standardOutput == "<cluster><setup><http://10.1.1.50>")
-      environment["CAPABILITIES"] = "401"
+      try installFakeProgram(tool, "curl", "capabilities=401\n" + Self.curl)
       let login = try await tool.run(
         ["dcos-cli", "--", "--username=a b"], environment: environment)
       #expect(
