@@ -164,7 +164,7 @@ stage_refusal() {
   start_database new
   expect 8 "restore refuses" dcosforge restore "$backup" --yes
   cat "$work/out"
-  printed 'persistent volume new#data#[-0-9a-f]+ on lxb00'
+  printed 'lxb00.: persistent volume new#data#[-0-9a-f]+'
   not_printed 'old#data'
 }
 

@@ -24,6 +24,10 @@ extension String {
       .configuration, "- is not accepted here: this command cannot use standard input or output",
       next: [.external(.changeArguments, "name a file; for one that is called -, write ./-")])
   }
+
+  var absolutePath: String {
+    hasPrefix("/") ? self : FileManager.default.currentDirectoryPath + "/" + self
+  }
 }
 
 /// A supported DC/OS version.

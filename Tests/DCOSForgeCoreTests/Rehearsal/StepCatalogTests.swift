@@ -361,7 +361,7 @@ import Testing
     #expect(
       Set(removing) == [
         "mark-gone", "remove", "erase-disks", "retire", "destroy", "delete-disks",
-        "delete-snapshot", "replace-data", "copy-replicated-log",
+        "delete-snapshot", "replace-data", "resume-services", "copy-replicated-log",
         "restore-users", "reset-agent", "machine", "revert-snapshot", "reimage", "attributes",
       ])
   }

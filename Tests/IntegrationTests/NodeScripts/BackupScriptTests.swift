@@ -223,7 +223,7 @@ import Testing
   @Test func zooKeeperTransactionIsValidOnlyIfItsFieldsMatchItsType() {
     func loads(_ words: UInt8...) -> Bool {
       let fields: [UInt8] = words.flatMap { [0, 0, 0, $0] }
-      return JuteReader.isTransaction(ArraySlice(repeating: 0, count: 28) + fields)
+      return JuteReader.writes(in: ArraySlice(repeating: 0, count: 28) + fields) != nil
     }
     #expect(loads(5, 0, 0, 1) && loads(14, 1, 2, 4, 0))
     #expect(!loads(5, 0, 9, 1) && !loads(14, 1, 5, 4, 0) && !loads(99))

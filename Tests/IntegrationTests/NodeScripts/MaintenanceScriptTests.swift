@@ -196,12 +196,44 @@ import Testing
   }
 
   @Test func repairScriptListsThePersistentVolumesThatAreAbsentFromZooKeeperData() async throws {
-    try node.makeDirectory("var/lib/dcos/exhibitor/zookeeper/snapshot/version-2")
+    let data = "var/lib/dcos/exhibitor/zookeeper"
+    try node.makeDirectory("\(data)/transactions/version-2")
+    try node.program("opt/mesosphere/bin/dcos-shell", #"exec "$@""#)
+    // The log creates two znodes, deletes the second, and fails to create a third in a `multi`.
     try node.write(
-      "var/lib/dcos/exhibitor/zookeeper/transactions/version-2/log.1", "\0{\"uuid\":\"u-1\"}")
-    let result = try await node.run(
-      NodeTask.repairZooKeeper(.listUnknown(volumes: ["a#b#u-1", "a#b#u-2"])).script)
-    #expect(try SystemVolumes(result, on: Samples.name("m1")).ids == ["a#b#u-2"])
+      "log.py",
+      """
+      import struct, sys, zlib
+      def buffer(data): return struct.pack(">i", len(data)) + data
+      def create(number): return buffer(b"/%d" % number) + buffer(b'{"uuid":"u-%d"}' % number)
+      multi = struct.pack(">ii", 2, 1) + buffer(create(3)) + struct.pack(">i", -1) + buffer(b"")
+      sys.stdout.buffer.write(b"ZKLG" + bytes(12))
+      operations = [(1, create(1)), (1, create(2)), (2, buffer(b"/2")), (14, multi)]
+      for zxid, (kind, body) in enumerate(operations, 1):
+          record = struct.pack(">qiqqi", 1, 0, zxid, 0, kind) + body
+          sys.stdout.buffer.write(struct.pack(">q", zlib.adler32(record)) + buffer(record) + b"B")
+      """)
+    #expect(try await node.run("python3 /log.py >/\(data)/transactions/version-2/log.1").succeeded)
+    let volumes = (1...4).map { "a#b#u-\($0)" }
+    let result = try await node.run(NodeTask.repairZooKeeper(.listUnknown(volumes: volumes)).script)
+    #expect(try SystemVolumes(result, on: Samples.name("m1")).ids == Array(volumes[1...]))
+  }
+
+  @Test func agentListsTheVolumesOfItsCheckpointOrFails() async throws {
+    func volumes(after change: String) async throws -> [String]? {
+      #expect(try await node.run("cd /var/lib/mesos/slave && " + change).succeeded)
+      let result = try await node.run(NodeTask.repairMesos(.listCheckpointedVolumes).script)
+      return try? SystemVolumes(result, on: Samples.name("a1")).ids
+    }
+    try node.makeDirectory("var/lib/mesos/slave")
+    try node.program("opt/mesosphere/bin/dcos-shell", #"exec "$@""#)
+    #expect(try await volumes(after: "true") == [], "DC/OS is not installed")
+    #expect(try await volumes(after: "mkdir /opt/mesosphere/active") == nil)
+    #expect(try await volumes(after: "mkdir -p meta/resources") == [])
+    // These bytes encode two Mesos `Resource`s: CPUs, and a disk with the persistence ID `a#b`.
+    let bytes = #"printf '\6\0\0\0\n\4cpus\17\0\0\0\n\4disk:\7\n\5\n\3a#b'"#
+    #expect(try await volumes(after: bytes + " >meta/resources/resources.info") == ["a#b"])
+    #expect(try await volumes(after: bytes + " | head -c 20 >meta/resources/resources.info") == nil)
   }
 
   @Test(arguments: [true, false])

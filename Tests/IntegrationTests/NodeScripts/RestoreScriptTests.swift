@@ -59,8 +59,35 @@ import Testing
       try node.takeCalls().map { $0.split(separator: " ").last } == [
         "dcos-bouncer.service", "dcos-adminrouter.service", "dcos-calico-felix.service",
       ])
+    try await box.restore(.finish, .finish)
     let left = try box.names(in: "var/lib/dcosforge")
     #expect(left.map { node.read("var/lib/dcosforge/\($0)") } == ["new"], "\(left)")
+  }
+
+  private func unfinishedRestore() async throws -> UnfinishedRestore? {
+    let script = NodeScript(files: [PackageResources.dcos_sh]).text + "\nprint_restoring"
+    return UnfinishedRestore(NodeReport(reading: try await node.run(script).standardOutput))
+  }
+
+  @Test func masterReportsARestoreFromItsFirstPhaseToItsLast() async throws {
+    #expect(try await unfinishedRestore() == UnfinishedRestore(.staged, nil), "as 0.5.0 leaves it")
+    let mark = RestoreMark(archive: "/a b/\\\"ü\n.tar", checksum: "1", stores: [.users], epoch: 7)
+    let phases: [(RestoreRequest.Part, UnfinishedRestore.Phase?)] = [
+      (.begin, .staged), (.stage, .staged), (.stop, .stopped), (.replace, .stopped),
+      (.resume, .resumed), (.clients, .resumed), (.finish, nil),
+    ]
+    for (part, phase) in phases {
+      try await box.restore(part) { $0.mark = part == .begin ? mark : nil }
+      #expect(try await unfinishedRestore() == phase.map { UnfinishedRestore($0, mark) }, "\(part)")
+    }
+  }
+
+  @Test func canceledRestoreStartsTheServicesOnTheirOwnDataAndLeavesNothing() async throws {
+    try await box.restore(.begin, .stage, .stop, .cancel, .cancel)
+    #expect(stores == ["new", "new", #""key" new"#] && node.read(Self.fence) == nil)
+    #expect(try node.takeCalls().last?.hasPrefix("systemctl start") == true)
+    #expect(try box.names(in: "var/lib/dcosforge").isEmpty)
+    try await box.shell(#"test -z "$(find var -name '*.restore')""#)
   }
 
   @Test func uncompressedBackupIsRestoredOnlyIfItHasChecksums() async throws {

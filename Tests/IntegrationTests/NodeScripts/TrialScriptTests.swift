@@ -83,7 +83,8 @@ import Testing
   }
 
   @Test(arguments: [
-    "", "var/lib/dcosforge/rebuild", "var/lib/dcosforge/restore.tar.gz",
+    "", "var/lib/dcosforge/rebuild", "var/lib/dcosforge/restoring",
+    "var/lib/dcosforge/restore.tar.gz",
     "etc/systemd/system/dcos-etcd.service.d/dcosforge-restore.conf",
   ])
   func launchingMarathonTestAppsIsRefusedWhileRestoreIsPending(file: String) async throws {

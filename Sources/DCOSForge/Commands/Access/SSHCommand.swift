@@ -83,8 +83,8 @@ struct SSHCommand: AsyncParsableCommand {
       Console.standard.printWarning(error)
     }
     let client = try SSHClientConfig(
-      session.spec, userKeyPath: Self.absolute(session.stateDirectory.userKeyPath),
-      knownHostsPath: Self.absolute(session.stateDirectory.knownHostsPath))
+      session.spec, userKeyPath: session.stateDirectory.userKeyPath.absolutePath,
+      knownHostsPath: session.stateDirectory.knownHostsPath.absolutePath)
     if config {
       let sound = nodes.filter { session.keys.faults[$0.name] == nil }
       Console.standard.printData(client.text(for: sound))
@@ -97,10 +97,5 @@ struct SSHCommand: AsyncParsableCommand {
     try ExternalProgram.exec(words)
     throw ForgeError(
       .configuration, "ssh not found in PATH", next: [.install(.ssh)])
-  }
-
-  /// Makes the path absolute, because the ssh_config may be read from another directory.
-  private static func absolute(_ path: String) -> String {
-    path.hasPrefix("/") ? path : FileManager.default.currentDirectoryPath + "/" + path
   }
 }

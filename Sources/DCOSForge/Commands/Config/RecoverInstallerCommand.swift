@@ -78,9 +78,7 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
       "Recovered DC/OS \(outcome.build.version) from \(outcome.source)\(second): "
         + "\(outcome.packages.count.of("package")), \(outcome.size.rounded). Keep a copy elsewhere."
     ]
-    let absolute =
-      path.hasPrefix("/") ? path : "\(FileManager.default.currentDirectoryPath)/\(path)"
-    if configured?.isSamePath(as: absolute) != true {
+    if configured?.isSamePath(as: path.absolutePath) != true {
       notes.append("To use it, set dcos.installer.source to its path.")
     }
     if source.sha256 != nil { notes.append("Set dcos.installer.sha256 to \(outcome.sum).") }

@@ -18,7 +18,7 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
 
       Exit code 3: the archive is corrupt. Exit code 8: it is from another cluster or DC/OS \
       version, persistent volumes would be destroyed, or the restore was not confirmed. \
-      Nothing has stopped in either case.
+      No data has been replaced in either case.
 
       Examples:
         dcosforge restore nightly.tar.gz
@@ -44,7 +44,11 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
       valueName: "part"))
   var only: [BackupStore] = []
 
-  @Flag(help: "Let the schedulers destroy the persistent volumes that the backup does not know.")
+  @Flag(
+    help: """
+      Let the schedulers destroy the persistent volumes that the backup does not know, also on \
+      disks that cannot be asked for theirs.
+      """)
   var destroyVolumes = false
 
   @Flag(
@@ -57,7 +61,8 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
   func run() async throws {
     let session = try self.session.open()
     Console.standard.printProgress("Verifying the backup …")
-    let restoration = try restoration(of: try await BackupArchive.read(backup.asPath, only: only))
+    let archive = try await BackupArchive.read(backup.asFilePath().absolutePath, only: only)
+    let restoration = try restoration(of: archive)
     if dryRun.isOn {
       return try await session.dryRun(.restore, as: self.session.output) { session in
         try await Restore(

@@ -104,6 +104,7 @@ extension BackupArchive {
     archive.hasOverlay = contents.sums.keys.contains { $0.hasPrefix("overlay_replicated_log/") }
     archive.missing = (manifest?.missing ?? "").shortened(to: 200).printable
     archive.listings = contents.documents
+    archive.uuids = contents.zooKeeper.uuids
     let verdicts: [(BackupStore, FileIntegrity)] = [
       (.zooKeeper, contents.zooKeeper.integrity),
       (.users, contents.integrity(of: "iam.sql")), (.etcd, contents.integrity(of: "etcd.db")),

@@ -148,6 +148,9 @@ extension Hypervisor {
         } else if let own = formats.first(where: { $0.disk == disk.id.name }) {
           disk.seed = try await content(of: own.seed).flatMap(SeedIdentity.init)
         }
+        if names.contains(formats[0].keptVolumes) {
+          disk.volumes = KeptVolumes(file: try await content(of: formats[0].keptVolumes))
+        }
         kept.append(disk)
       }
     }

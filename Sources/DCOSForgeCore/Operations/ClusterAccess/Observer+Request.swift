@@ -23,24 +23,25 @@ extension Observer {
           try await observeNodes(awaitingShutdowns: awaits)
         }
       observed.quorum = await quorumGuard(observed)
+      await addForReturningDisks(to: &observed)
     case .power(let action, let nodes): observed = try await observe(action, Set(nodes), awaits)
     case .repair(.start): observed = try await observe(.start, Set(spec.nodes.map(\.name)), awaits)
     case .repair(.insideNodes): break
     case .restore(let restoration):
-      // A restore needs the lease on the masters' hypervisors. The masters' VMs are therefore
-      // located if the run skips a hypervisor. Otherwise it holds every lease anyway.
-      if !context.hypervisors.excluded.isEmpty {
-        observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)
-      }
+      observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)
       if observed.unlocatedNodes(of: spec).contains(where: { $0.role == .master }) { break }
+      if spec.nodes(.master).contains(where: { observed.lacksRunningVM($0, of: spec) }) { break }
       let answers = await connections.describe(spec.nodes(.master))
       for master in spec.nodes(.master) {
         observed.descriptions[master.name] = try answers[master.name]?.get()
       }
-      if restoration.stores.contains(.zooKeeper) { observed.survey = await survey() }
+      if restoration.stores.contains(.zooKeeper) { await addForRestore(to: &observed) }
     case .snapshot(.create, _):
       observed = try await observeHypervisors(awaitingShutdowns: awaits, forRemoval: true)
       observed.masterOrder = await connections.closing { await readMasters(stopping: []).order }
+    case .snapshot(.restore, _):
+      observed = try await Self.readHypervisorObjects(of: spec, context)
+      await connections.closing { await addListedAgents(to: &observed) }
     case .snapshot, .destroy, .undoWipe:
       observed = try await Self.readHypervisorObjects(of: spec, context)
     case .deleteDisks:
@@ -131,49 +132,5 @@ extension Observer {
     return QuorumGuard(
       masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),
       replicas: isEnsemble ? await reader.replicas(after: round, removing: wipedMasters) : [:])
-  }
-
-  /// Returns the persistent volumes that the ZooKeeper data of any of `masters` lacks, and the
-  /// agents that cannot be asked for theirs. A master that cannot be asked may lack any volume.
-  package func volumes(unknownTo masters: [NodeName]) async -> AgentSurvey {
-    var survey = await survey()
-    guard !survey.volumes.isEmpty else { return survey }
-    let task = NodeTask.repairZooKeeper(.listUnknown(volumes: survey.volumes.map(\.id).sorted()))
-    let answers = await connections.onEach(masters.compactMap(spec.node)) {
-      (master) async throws(ForgeError) in
-      try SystemVolumes(
-        try await connections.run(task, on: master, timeout: spec.limits.transfer), on: master.name
-      ).ids
-    }
-    guard let unknown = try? Set(answers.values.flatMap { try $0.get() }) else { return survey }
-    survey.volumes = survey.volumes.filter { unknown.contains($0.id.shortened(to: 255).escaped) }
-    return survey
-  }
-
-  /// Collects persistent volumes and tasks from the agents, which respond without a Mesos leader,
-  /// and from a master, which also knows agents that are unreachable or not in the cluster file.
-  private func survey() async -> AgentSurvey {
-    var survey = AgentSurvey()
-    let mesos = MesosClient(spec, connections: connections)
-    var listed: [AgentsReport.Agent]?
-    for master in spec.nodes(.master) where listed == nil {
-      listed = try? await mesos.agents(via: master).agents
-    }
-    survey.volumes = Set((listed ?? []).flatMap(\.volumes))
-    let addresses = Set((listed ?? []).map(\.hostname))
-    let agents = spec.members.filter(\.role.isAgent)
-    let states = await connections.visit(agents, atOnce: 64) { (agent) async throws(ForgeError) in
-      try await mesos.state(of: agent)
-    }
-    for (agent, state) in zip(agents, states) {
-      if let state = try? state.get() {
-        survey.volumes.formUnion(state.volumes)
-        survey.ids.insert(state.id)
-        survey.tasks[agent.name] = state.running
-      } else if !addresses.contains(agent.address.description) {
-        survey.unknown.insert(agent.name)
-      }
-    }
-    return survey
   }
 }

@@ -156,7 +156,8 @@ extension NodeTask {
     case .setAttributes(let request) where request.part == .replace:
       [interruption, Loss.Key(.interrupt, .tasks, of: node), Loss.Key(.detach, .agent, of: node)]
     case .repairMesos(.resetAgent): [Loss.Key(.detach, .agent, of: node)]
-    case .restore(let request) where [.clients, .fenceSource].contains(request.part): [interruption]
+    case .restore(let request) where [.stop, .clients, .fenceSource].contains(request.part):
+      [interruption]
     case .restore(let request) where [.replace, .users].contains(request.part):
       [interruption, Loss.Key(.erase, .data, of: node)]
     default: []

@@ -187,6 +187,9 @@ package struct StepRunner: Sendable {
       UpgradeMastersStep(masters: plannedMasters, upgradesFrom: from, upgrade: upgrade)
     case .stageBackup(let name, let replacesOverlay):
       StageBackupStep(master: try node(name), replacesOverlay: replacesOverlay)
+    case .stopServices(let name): StopServicesStep(master: try node(name))
+    case .compareVolumes(let agents, let data):
+      CompareVolumesStep(agents: try agents.map(node), data: data)
     case .replaceData(let name): ReplaceDataStep(master: try node(name))
     case .resumeServices(let name):
       ResumeServicesStep(master: try node(name), losses: planned.losses)
@@ -200,6 +203,7 @@ package struct StepRunner: Sendable {
     case .restoreMesos: RestoreMesosStep()
     case .restartClients(let name): RestartClientsStep(node: try node(name))
     case .finishRebuild(let name): RebuildStateStep(master: try node(name), part: .finish)
+    case .finishRestore(let name): FinishRestoreStep(master: try node(name))
     case .resetAgent(let name): ResetAgentStep(agent: try node(name))
     case .upgradeAgent(let name, let isFirstBatch):
       UpgradeAgentStep(agent: try node(name), isFirstBatch: isFirstBatch, upgrade: upgrade)

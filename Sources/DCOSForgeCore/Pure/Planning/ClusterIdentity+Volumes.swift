@@ -32,6 +32,9 @@ package struct MachineVolumes: Hashable, Sendable {
   /// The volume with an agent's Mesos checkpoint while its system disk is being replaced.
   package var checkpoint: String { stem + ".checkpoint" }
 
+  /// The volume that records the persistent volumes on an agent's kept disks.
+  package var keptVolumes: String { stem + ".volumes" }
+
   package func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
 
   /// Returns a copy whose system disk has `time`, in seconds since 1970, in its name. A disk that
@@ -68,7 +71,7 @@ package struct MachineVolumes: Hashable, Sendable {
   /// console logs that virtlogd rotated to `NAME.0`.
   package func contains(_ name: String) -> Bool {
     if all.contains(name) { return true }
-    if format == .digest, name == metadataVolume || name == checkpoint { return true }
+    if format == .digest, [metadataVolume, checkpoint, keptVolumes].contains(name) { return true }
     if creationTime(ofSystemDisk: name) != nil { return true }
     return name.hasPrefix(console + ".") && UInt(name.dropFirst(console.count + 1)) != nil
   }
@@ -151,15 +154,17 @@ extension ClusterIdentity {
       || plainVolumes(among: names, domains: domains).contains(where: isNodeDisk)
   }
 
-  /// Returns the volumes that record each VM's settings: its metadata copy, or else its seed image.
+  /// Returns the volumes that describe each VM: its metadata copy, or else its seed image, and the
+  /// record of its persistent volumes.
   package func metadataVolumes(among names: [String]) -> [String] {
     let all = Set(names)
     return names.filter { name in
       guard let (node, generation) = origin(of: name, isPlain: owner(of: name) == nil) else {
         return false
       }
-      let metadataVolume = volumes(of: node, generation: generation).metadataVolume
-      return name == metadataVolume || name.hasSuffix("-seed.iso") && !all.contains(metadataVolume)
+      let own = volumes(of: node, generation: generation)
+      return name == own.metadataVolume || name == own.keptVolumes
+        || name.hasSuffix("-seed.iso") && !all.contains(own.metadataVolume)
     }
   }
 

@@ -100,7 +100,7 @@ struct ConvergencePlanner {
       nodesNeedingNewVM: blocking.isEmpty ? replaceable.compactMap(\.brokenVM) : [], unseen: unseen)
     plan.placement = inventory.placement
     plan.rebuildsMasters = recovery.rebuild != nil
-    plan.warnings += files.warnings + recovery.warnings + plan.blockedKeysWarnings
+    plan.warnings += files.warnings + recovery.warnings + restoreWarnings + plan.blockedKeysWarnings
     plan.warnings += observed.uninspected.subtracting(request.extent.uninspected(of: spec)).sorted()
       .map { "\($0) has an unfinished wipe, and is left alone; see \(dcosforge: "status")" }
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
@@ -240,21 +240,25 @@ struct ConvergencePlanner {
       + others.joined().map { Refusal($0) }
   }
 
-  /// A refusal if an interrupted `restore` keeps ZooKeeper stopped on a master that stays.
+  /// A refusal if an interrupted `restore` keeps ZooKeeper stopped on a master that stays. A master
+  /// without a VM must get one first, because the restore needs it.
   private var restoreRefusals: [ForgeError] {
     let fenced = nodeStates.masters.filter {
       $0.facts?.isFenced == true && $0.facts?.rebuild == nil && !$0.transition.createsVM
     }
-    guard !fenced.isEmpty, recovery.rebuild == nil else { return [] }
-    return [
-      ForgeError(
-        .refused, "a restore was interrupted", on: spec.name,
-        observed: "it keeps ZooKeeper stopped on \(fenced.map(\.node.name).nodeSet)",
-        next: [
-          .fix(
-            "restore-interrupted", "repeat the restore; \(dcosforge: "history") shows its command")
-        ], disposition: .final)
-    ]
+    guard !fenced.isEmpty, recovery.rebuild == nil,
+      !nodeStates.masters.contains(where: { $0.transition == .create })
+    else { return [] }
+    let restore = UnfinishedRestore(among: fenced.compactMap(\.facts?.restoring))
+    var refusal = (restore ?? UnfinishedRestore(.stopped, nil)).error(on: spec.name)
+    refusal.observed = "it keeps ZooKeeper stopped on \(fenced.map(\.node.name).nodeSet)"
+    return [refusal]
+  }
+
+  private var restoreWarnings: [String] {
+    let restore = UnfinishedRestore(among: nodeStates.masters.compactMap(\.facts?.restoring))
+    guard let restore, restoreRefusals.isEmpty, recovery.rebuild == nil else { return [] }
+    return ["a restore is unfinished; \(restore.remedy.text)"]
   }
 
   private func warnings(_ nodes: [NodeState]) -> [String] {

@@ -48,8 +48,8 @@ package struct Planner: Sendable {
     let census = MasterCensus(
       inventory: inventory, masters: nodeStates.masters, nodes: observed.nodes)
     recovery = RebuildPlanner(
-      spec: spec, request: request, lostMajority: census.lostMajority,
-      doomed: observed.volumesLostByRebuild, step: step)
+      spec: spec, request: request, lostMajority: census.lostMajority, observed: observed,
+      step: step)
     settings = SettingsPlanner(
       blueprint: blueprint, owned: inventory.owned, seedKeys: observed.seedKeys, step: step)
   }
@@ -95,8 +95,7 @@ package struct Planner: Sendable {
     case .repair(.insideNodes(let problems, let awaitsHealth)):
       RepairPlanner(spec: file, step: step).plan(problems, awaitsHealth: awaitsHealth)
     case .restore(let restoration):
-      RestorePlanner(spec: file, restoration: restoration, step: step)
-        .plan(masters: observed.descriptions, agents: observed.survey)
+      RestorePlanner(spec: file, restoration: restoration, observed: observed, step: step).plan()
         .skippingUnlocatedNodes(observed, of: file)
     case .snapshot(let phase, let name):
       SnapshotPlanner(

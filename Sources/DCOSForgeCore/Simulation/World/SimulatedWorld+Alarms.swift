@@ -12,6 +12,7 @@ extension SimulatedWorld {
     case .secondLeaderEnds: endSecondLeader()
     case .losesPower(let name): losePower(name)
     case .drainEnds(let agent): endDrain(agent)
+    case .deploysApp(let agent): deployApp(on: agent)
     default:
       guard let disk = alarm.disk, let node = machines[disk], node.exists, node.isUp,
         node.boots == alarm.boot
@@ -35,7 +36,8 @@ extension SimulatedWorld {
     case .exhibitorPolls(let started): pollExhibitor(disk, started: started)
     case .registers: register(disk)
     case .follows(let round): follow(disk, round: round)
-    case .election, .mesosElection, .flaps, .secondLeaderEnds, .losesPower, .drainEnds: break
+    case .election, .mesosElection, .flaps, .secondLeaderEnds, .losesPower, .drainEnds, .deploysApp:
+      break
     }
   }
 

@@ -94,7 +94,7 @@ package struct SimulatedWorld: Sendable {
       case zooKeeperStarts(Moment), exhibitorPolls(Moment)
       case election(round: Int), follows(round: Int), mesosElection(round: Int)
       case secondLeaderEnds, flaps(round: Int)
-      case losesPower(NodeName), drainEnds(IPv4Address)
+      case losesPower(NodeName), drainEnds(IPv4Address), deploysApp(NodeName)
     }
 
     var moment: Moment

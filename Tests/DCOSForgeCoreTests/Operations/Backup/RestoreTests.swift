@@ -86,7 +86,7 @@ import Testing
     #expect(try restore(on: whole).status == .success)
     expectRestored(whole)
     let count = whole.state.changes - world.changes
-    #expect(count == 16)
+    #expect(count == 25)
     for change in TestSize.sample(1...count) {
       let cluster = cluster(seed: UInt64(change))
       #expect(throws: Simulation.Failure.self) {
@@ -157,7 +157,7 @@ import Testing
     for fault in outage { cluster.plant(fault) }
     let test = self
     let error = #expect(throws: ForgeError.self) { try test.restore(on: cluster, force: true) }
-    #expect(error?.category == .refused && error?.observed == "persistent volume new on lxb001")
+    #expect(error?.category == .refused && error?.observed == "lxb001: persistent volume new")
     #expect(cluster.state.changes == world.changes)
 
     cluster.change { $0.faults.removeAll(where: outage.contains) }
@@ -174,15 +174,38 @@ import Testing
   @Test func restoreTreatsAllVolumesAsAtRiskWhenTheBackupListsNone() throws {
     let cluster = cluster(faults: [.hasVolume(Samples.name("lxb001"), "old")])
     let error = #expect(throws: ForgeError.self) { try restore(on: cluster) }
-    #expect(error?.summary.hasPrefix("the restore may destroy 1 persistent volume") == true)
+    #expect(error?.summary.hasPrefix("the restore would destroy 1 persistent volume") == true)
   }
 
-  @Test func planListsUnreachableAgentAsAPossibleLossOfVolumes() {
+  @Test func restoreRefusesAnAgentThatCannotBeAskedForItsVolumes() {
     var observed = Samples.complete()
-    observed.survey.unknown = [Samples.name("lxb003")]
+    observed.checkpointedVolumes[Samples.name("lxb003")] = nil
     let plan = Samples.plan(.restore(Restoration(backup)), on: observed)
     let unknown = plan.losses.filter { $0.detail.hasPrefix("any persistent volumes") }
-    #expect(unknown.map(\.key.node) == [Samples.name("lxb003")] && plan.refusals.isEmpty)
+    #expect(unknown.map(\.key) == [Loss.Key(.erase, .data, of: Samples.name("lxb003"))])
+    #expect(unknown.allSatisfy { $0.awaitsReturn })
+    #expect(plan.refusals.first?.next.first?.command == .dcosforge("start"))
+  }
+
+  @Test func restoreRefusesAnAgentThatOnlyMesosKnows() {
+    var observed = Samples.complete()
+    let agents = ["10.1.1.13", "10.1.1.99"].map {
+      AgentsReport.Agent(hostname: $0, id: "S-\($0)", isActive: true, cpus: 1, memory: 1)
+    }
+    observed.listedAgents = AgentsReport(agents: agents, source: "")
+    let plan = Samples.plan(.restore(Restoration(backup)), on: observed)
+    #expect(plan.refusals.first?.observed.hasSuffix("lacks the agents at 10.1.1.99") == true)
+  }
+
+  @Test mutating func volumeWithAUUIDIsKnownOnlyIfZooKeepersDataHasIt() {
+    let ids = [1, 2].map { ResidentApp.volume(of: "db", number: $0) } + ["plain"]
+    let volumes = ids.map { #"{"name":"disk","disk":{"persistence":{"id":"\#($0)"}}}"# }
+    let agent =
+      #"{"id":"S0","hostname":"h","active":true,"#
+      + #""reserved_resources_full":{"db":[\#(volumes.joined(separator: ","))]}}"#
+    backup.listings["slaves.json"] = Array(#"{"slaves":[\#(agent)]}"#.utf8)
+    backup.uuids = [String(ids[0].suffix(36))]
+    #expect(backup.knownVolumes(among: Set(ids + ["other"])) == [ids[0], "plain"])
   }
 
   @Test func backupSucceedsButRestoreFailsWhenOneMasterIsDown() throws {

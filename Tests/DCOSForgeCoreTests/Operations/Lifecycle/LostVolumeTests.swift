@@ -19,7 +19,8 @@ import Testing
     DCOSVersion(1, 11, 13), DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 6),
   ]
   private let agent = Samples.name("lxb001")
-  private let command = "`dcos marathon task stop --wipe db.1`"
+  private static let task = ResidentApp.volume(of: "db", number: 1).replacing("#data#", with: ".")
+  private let command = "`dcos marathon task stop --wipe \(task)`"
 
   private func running(_ version: DCOSVersion = DCOSVersion(1, 11, 13)) throws -> Bench {
     var spec = Samples.spec
@@ -43,8 +44,8 @@ import Testing
 
   private func expectOnlyDBHasANewVolume(_ bench: Bench) throws {
     #expect(try app("db", bench).state == .running)
-    #expect(try app("db", bench).volume != "db#data#1")
-    #expect(try app("other", bench).volume == "other#data#2")
+    #expect(try app("db", bench).volume != ResidentApp.volume(of: "db", number: 1))
+    #expect(try app("other", bench).volume == ResidentApp.volume(of: "other", number: 2))
   }
 
   private func retireAgent(_ bench: inout Bench) throws {
@@ -102,7 +103,9 @@ import Testing
       #expect(record.ended - record.started < .seconds(30), "\(record.step.id)")
     }
     let db = try app("db", bench)
-    #expect(db.volume != "db#data#1" || warnings(report).contains { $0.contains(command) })
+    #expect(
+      db.volume != ResidentApp.volume(of: "db", number: 1)
+        || warnings(report).contains { $0.contains(command) })
   }
 
   @Test func upDoesNotWaitToRetireAStoppedAgentThatANewLeaderAwaits() throws {
@@ -121,7 +124,7 @@ import Testing
       $0.ensemble.admitted[id] = nil
     }
     bench.kill(.rejoin("lxb001"), after: .join)
-    #expect(try app("db", bench).volume == "db#data#1")
+    #expect(try app("db", bench).volume == ResidentApp.volume(of: "db", number: 1))
   }
 
   @Test func appThatADrainHadStoppedRunsAgainAfterItsAgentIsWiped() throws {
@@ -140,9 +143,13 @@ import Testing
     let address = try app("db", bench).host
     bench.cluster.change { $0.ensemble.registered.removeAll { $0 == address } }
     let report = try bench.wipe(["lxb001"])
-    #expect(report.plan.losses.contains { $0.key.object == .volume("db#data#1") })
-    #expect(try app("db", bench).volume == "db#data#1")
-    #expect(warnings(report).contains { $0.contains("still shows db.1") && $0.contains(command) })
+    #expect(
+      report.plan.losses.contains {
+        $0.key.object == .volume(ResidentApp.volume(of: "db", number: 1))
+      })
+    #expect(try app("db", bench).volume == ResidentApp.volume(of: "db", number: 1))
+    #expect(
+      warnings(report).contains { $0.contains("still shows \(Self.task)") && $0.contains(command) })
   }
 
   @Test func appRunsAgainAfterTheDisksOfItsDrainedAgentAreDeleted() throws {
@@ -173,7 +180,7 @@ import Testing
     try bench.idle(seconds: 900)
     let report = try deleteDisks(bench)
     #expect(report.status == .success)
-    #expect(try app("db", bench).volume == "db#data#1")
+    #expect(try app("db", bench).volume == ResidentApp.volume(of: "db", number: 1))
     #expect(warnings(report).count { $0.hasPrefix("app /db ") && $0.contains(command) } == 1)
     #expect(!warnings(report).contains { $0.contains("other") })
   }
@@ -192,7 +199,7 @@ import Testing
 
   @Test func instanceOnAnotherAgentIsNotReleasedForACopyOfItsVolume() throws {
     let bench = try running()
-    bench.cluster.plant(.hasVolume(agent, "other#data#2"))
+    bench.cluster.plant(.hasVolume(agent, ResidentApp.volume(of: "other", number: 2)))
     let report = try bench.wipe(["lxb001"])
     try expectOnlyDBHasANewVolume(bench)
     #expect(!warnings(report).contains { $0.contains("other") })
@@ -206,7 +213,7 @@ import Testing
     #expect(report.status == .success)
     let isWarned = warnings(report).contains { $0.hasPrefix("/db ") && $0.contains("--wipe TASK") }
     #expect(isWarned == (errors > 2))
-    #expect(try (app("db", bench).volume == "db#data#1") == isWarned)
+    #expect(try (app("db", bench).volume == ResidentApp.volume(of: "db", number: 1)) == isWarned)
   }
 
   @Test(arguments: [DCOSVersion(1, 11, 13), DCOSVersion(2, 0, 6)])
@@ -214,7 +221,7 @@ import Testing
     let bench = try running(version)
     let report = try bench.wipe(["lxb001"], force: true)
     #expect(report.status == .success)
-    #expect(try app("db", bench).volume == "db#data#1")
+    #expect(try app("db", bench).volume == ResidentApp.volume(of: "db", number: 1))
     #expect(warnings(report).count { $0.contains(command) } == 1)
   }
 
@@ -226,7 +233,10 @@ import Testing
       $0.ensemble.admitted[id] = nil
     }
     let report = try bench.wipe(["lxb001"])
-    #expect(report.plan.losses.contains { $0.key.object == .volume("db#data#1") })
+    #expect(
+      report.plan.losses.contains {
+        $0.key.object == .volume(ResidentApp.volume(of: "db", number: 1))
+      })
     try expectOnlyDBHasANewVolume(bench)
   }
 

@@ -133,7 +133,9 @@ import Testing
     #expect(try bench.node("lxb002").disk == disk)
     let log = events.all.map { "\($0.kind)" }.joined()
     let volume = bench.cluster.state.marathon.residents["db"]?.volume
-    #expect((volume != "db#data#1") == isRunning, "Marathon has released the volume")
+    #expect(
+      (volume != ResidentApp.volume(of: "db", number: 1)) == isRunning,
+      "Marathon has released the volume")
     #expect(log.contains("task stop --wipe") == !isRunning)
   }
 

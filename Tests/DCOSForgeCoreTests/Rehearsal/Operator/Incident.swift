@@ -11,7 +11,7 @@
 struct Incident: Sendable, CustomStringConvertible {
   enum Kind: CaseIterable {
     case off, paused, linkDown, undefined, clock, serviceDown, systemDiskLost, machineLost
-    case tornZooKeeper, lostLog, portsBlocked
+    case tornZooKeeper, lostLog, deletedLog, portsBlocked
     case tornCheckpoint, missingLine, otherAddress
     case smallerDisk, missingMaster, addedMasters, otherUser, filesDeleted
     case powerCut, hostDown, hostFull
@@ -28,8 +28,10 @@ struct Incident: Sendable, CustomStringConvertible {
 
     /// Whether the incident leaves nothing behind once `up` has started the VM.
     var isTransient: Bool {
-      [.off, .paused, .linkDown, .powerCut, .saved, .undefined, .halfInstalled, .attachedDisk]
-        .contains(self)
+      [
+        .off, .paused, .linkDown, .powerCut, .saved, .undefined, .halfInstalled, .attachedDisk,
+        .deletedLog,
+      ].contains(self)
     }
 
     /// Whether dcosforge's advice can end the incident; the operator puts the others right alone.
@@ -46,7 +48,7 @@ struct Incident: Sendable, CustomStringConvertible {
 
     func fits(_ role: NodeRole) -> Bool {
       switch self {
-      case .tornZooKeeper, .lostLog, .portsBlocked, .missingMaster: role == .master
+      case .tornZooKeeper, .lostLog, .deletedLog, .portsBlocked, .missingMaster: role == .master
       case .tornCheckpoint, .missingLine, .otherAddress, .missingVolume, .moved, .sharedDisk:
         role == .agent
       case .serviceDown, .clock, .halfInstalled: role != .bootstrap
@@ -156,6 +158,11 @@ struct Incident: Sendable, CustomStringConvertible {
     case .linkDown: cluster.change { $0.domains[uuid]?.record.isLinkDown = true }
     case .clock: cluster.plant(.clockJumps(name))
     case .lostLog: cluster.plant(.replicaLost(name))
+    case .deletedLog:
+      cluster.change { world in
+        guard let master = world.node(name), master.runsZooKeeper else { return }
+        world.machines[master.disk]?.hasDeletedLog = true
+      }
     case .systemDiskLost, .machineLost:
       cluster.loseDisks(of: name, keepingDomain: kind == .systemDiskLost)
     case .tornZooKeeper:

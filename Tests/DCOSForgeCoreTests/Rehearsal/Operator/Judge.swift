@@ -31,14 +31,37 @@ struct Judge {
 
   func check() throws(Violation) {
     try checkContent()
+    try checkSnapshots()
+    try checkRecords()
     if run.succeeded { try checkSuccess() }
     if command.isUndo { try checkUndo() }
   }
 
   // MARK: content
 
+  /// The persistent volumes that the command has announced a scheduler may destroy, now or later.
+  var doomedVolumes: [String] {
+    guard run.changes > 0 else { return [] }
+    let disks = Array(before.machines.values) + after.machines.values
+    return listed.filter { $0.kind == .erase }.flatMap { key -> [String] in
+      switch key.object {
+      case .volume(let id): [id]
+      case .data: disks.filter { $0.name == key.node ?? $0.name }.flatMap(\.residentVolumes)
+      case .keptVolumes:
+        disks.filter { $0.name == key.node ?? $0.name && before.machines[$0.disk]?.isUp != true }
+          .flatMap(\.residentVolumes)
+      default: []
+      }
+    }
+  }
+
   private func checkContent() throws(Violation) {
-    let existing = PlantedContent.anywhere(in: after)
+    // What Marathon destroys is judged by all the commands so far.
+    let destroyed = PlantedContent.anywhere(in: before).filter { content in
+      PlantedContent.volume(of: content, in: before).map(after.marathon.destroyedVolumes.contains)
+        ?? false
+    }
+    let existing = PlantedContent.anywhere(in: after).union(destroyed)
     for content in PlantedContent.anywhere(in: before).subtracting(existing).sorted() {
       let owners = PlantedContent.owners(of: content, spec)
       let volume = PlantedContent.volume(of: content, in: before)
@@ -57,7 +80,7 @@ struct Judge {
         throw Violation("an undo erases a volume without --force", content)
       }
     }
-    let used = PlantedContent.inUse(in: after)
+    let used = PlantedContent.inUse(in: after).union(destroyed)
     for content in PlantedContent.inUse(in: before).subtracting(used).sorted() {
       let owners = PlantedContent.owners(of: content, spec)
       guard listed.contains(where: { $0.kind.isPermanent && $0.node.map(owners.contains) == true })
@@ -71,7 +94,8 @@ struct Judge {
       // is never held without a record. Only a kill falls between the two.
       let pending = before.domains.on(disk: agent.disk)?.record.metadata?.pending ?? []
       if pending.contains(.reimage), followsKill { continue }
-      guard PlantedContent.on(agent).isSubset(of: PlantedContent.on(after.node(agent.name))) else {
+      let left = PlantedContent.on(after.node(agent.name)).union(destroyed)
+      guard PlantedContent.on(agent).isSubset(of: left) else {
         throw Violation("replaces a running agent that no wipe has touched", "\(agent.name)")
       }
     }
@@ -82,7 +106,37 @@ struct Judge {
     throw Violation("takes content from a node that it does not name", content)
   }
 
+  private func checkSnapshots() throws(Violation) {
+    let left = Set(after.snapshots.values.joined().map(\.record))
+    for part in before.snapshots.values.joined() where !left.contains(part.record) {
+      let node = part.domain.record.metadata?.node
+      let keys = [node, nil].map { Loss.Key(.erase, .snapshot(part.record.name), of: $0) }
+      // A part that virsh has orphaned was lost before the command.
+      guard before.domains[part.record.domain] == nil || keys.contains(where: listed.contains)
+      else {
+        throw Violation("spoils a snapshot without calling that an erasure", part.record.name)
+      }
+    }
+  }
+
   // MARK: truth
+
+  func check(backup: SimulatedData) throws(Violation) {
+    let committed = Set(before.marathonData?.volumes ?? [])
+      .intersection(after.marathonData?.volumes ?? [])
+    guard let volume = committed.subtracting(backup.volumes).min() else { return }
+    throw Violation("a backup lacks what was committed", volume)
+  }
+
+  private func checkRecords() throws(Violation) {
+    for node in after.nodes where node.dcos == .absent && node.name != spec.bootstrap?.name {
+      let awaitsInstallation = [before, after].map {
+        $0.domains.on(disk: node.disk)?.record.metadata?.pending.contains(.installation)
+      }
+      guard awaitsInstallation == [true, false], command.name != "snapshot" else { continue }
+      throw Violation("records a blank node as installed", "\(node.name)")
+    }
+  }
 
   private var error: ForgeError? { run.error }
 

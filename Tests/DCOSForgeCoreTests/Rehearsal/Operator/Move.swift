@@ -14,6 +14,8 @@ enum Move: Sendable, CustomStringConvertible {
   case edit(Edit)
   /// A new app that writes unique content to a persistent volume on the agent.
   case startApp(NodeName)
+  /// The same, this many seconds after the next command has begun.
+  case startAppMeanwhile(NodeName, seconds: Int)
   /// No pause before the next command, instead of five minutes.
   case hurry
 
@@ -33,6 +35,7 @@ enum Move: Sendable, CustomStringConvertible {
     case .mend: ".mend"
     case .edit(let edit): ".edit(.\(edit))"
     case .startApp(let agent): ".startApp(\(agent))"
+    case .startAppMeanwhile(let agent, let seconds): ".startAppMeanwhile(\(agent), \(seconds))"
     case .hurry: ".hurry"
     }
   }
@@ -52,6 +55,8 @@ enum Move: Sendable, CustomStringConvertible {
 struct MoveGenerator {
   private enum Kind: CaseIterable {
     case converge, wipe, undo, power, snapshot, erase, restore, advice, incident, edit, app
+    /// A backup or snapshot, a new app, the departure of its agent's disks, and a restore.
+    case journey
   }
 
   private let spec: ClusterSpec
@@ -63,7 +68,7 @@ struct MoveGenerator {
   private var forcedPercent = 0
   /// How often a command finds the cluster switched off.
   private var offPercent = 0
-  /// How often someone starts an app as soon as a command has ended.
+  /// How often someone starts an app during a command, and as soon as one has ended.
   private var busyPercent = 0
 
   static func moves(seed: UInt64, for spec: ClusterSpec) -> [Move] {
@@ -130,9 +135,15 @@ struct MoveGenerator {
   }
 
   private mutating func run(_ line: String) -> [Move] {
-    let percent = line.hasPrefix("wipe") && !line.contains("--undo") ? interruptedPercent : 15
+    let percent =
+      line.hasPrefix("wipe") && !line.contains("--undo")
+      ? interruptedPercent : line.hasPrefix("restore") ? interruptedPercent / 2 : 15
     var moves = draw.chance(percent: offPercent) ? [switchOff()] : []
     if draw.chance(percent: 15) { moves.append(.hurry) }
+    if draw.chance(percent: busyPercent) {
+      moves.append(
+        .startAppMeanwhile(agent(), seconds: 1 + draw.index(below: pick([10, 30, 200]))))
+    }
     moves.append(.run(line, interruption(percent: percent)))
     if draw.chance(percent: busyPercent) { moves.append(.startApp(agent())) }
     return moves
@@ -167,13 +178,53 @@ struct MoveGenerator {
       return run(
         draw.chance(percent: 15)
           ? "destroy" + option("--keep-image", percent: 50) : "disks delete \(selection(all: 30))")
-    case .restore: return run("restore BACKUP")
+    case .restore: return draw.chance(percent: 40) ? backup() : restore()
+    case .journey: return journey()
     case .advice: return [.takeAdvice(draw.index(below: 6), interruption(percent: 10))]
     case .incident: return draw.chance(percent: 25) ? [.mend] : incidents()
     case .edit:
       return [.edit(pick([.memory(node()), .memory(node()), .attribute(agent()), .parameter]))]
     case .app: return [.startApp(agent())]
     }
+  }
+
+  private mutating func backup() -> [Move] {
+    let masters = draw.chance(percent: 30) ? spec.nodes(.master) : []
+    return masters.filter { _ in draw.chance(percent: 70) }.map {
+      .incident(Incident(kind: .deletedLog, node: $0))
+    } + run("backup")
+  }
+
+  private mutating func restore() -> [Move] {
+    run("restore BACKUP" + pick(["", "", " --destroy-volumes", " --only mesos"]))
+  }
+
+  /// Takes the masters back in time while an agent's disks are out of their sight, and returns the
+  /// disks. Five independent moves would seldom meet in this order.
+  private mutating func journey() -> [Move] {
+    let name = agent()
+    guard let agent = spec.node(name) else { return [] }
+    let masters = spec.nodes(.master)
+    func incident(_ kind: Incident.Kind, _ node: NodeSpec) -> Move {
+      .incident(Incident(kind: kind, node: node))
+    }
+    let (save, goBack) = pick([
+      ([Move.run("backup")], restore()), ([.run("backup")], restore()),
+      ([.run("snapshot delete old"), .run("snapshot create old")], run("snapshot restore old")),
+      (
+        [incident(.off, masters[0])],
+        [.run("start \(masters[0].name)", .killAtChange(1)), .hurry]
+          + masters.dropFirst().map { incident(.machineLost, $0) } + run("repair --auto")
+      ),
+    ])
+    let (leave, comeBack) = pick([
+      ([incident(.missingLine, agent), .run("up")], [Move.mend] + run("up")),
+      ([.run("wipe \(name) --rejoin", interruption(percent: 100))], run("wipe \(name) --undo")),
+      ([incident(pick([.off, .undefined]), agent)], run("up")), ([], []),
+    ])
+    let app: Move =
+      leave.isEmpty ? .startAppMeanwhile(name, seconds: 1 + draw.index(below: 12)) : .startApp(name)
+    return save + [app] + leave + goBack + comeBack
   }
 
   /// Returns an incident, and sometimes the same one on a second node, because only that costs the

@@ -1,5 +1,6 @@
 @testable import ForgeEngine
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeWorkflows
@@ -49,7 +50,9 @@ struct OperatorCommand: Sendable {
     }
   }
 
-  func run(_ context: ForgeContext, _ delegate: some RunDelegate) async throws -> RunReport? {
+  func run(_ context: ForgeContext, _ delegate: some RunDelegate, _ backups: OperatorBackups)
+    async throws -> RunReport?
+  {
     let spec = wanted.spec
     let keys = wanted.keys
     if name != "disks", let unknown = nodes.first(where: { spec.node($0) == nil }) {
@@ -81,11 +84,12 @@ struct OperatorCommand: Sendable {
     case ("wipe", _):
       let extent: RunExtent = has("--rejoin") ? .cluster(until: .health) : .machines(of: nodes)
       return try await workflow(.wipe(nodes, extent)).run(delegate: delegate)
+    case ("backup", _): try await backups.take(wanted, context)
     case ("restore", _):
-      let backup = BackupArchive(
-        path: "", file: LocalArtifact(bytes: Array("an old backup".utf8)), clusterID: "simulated",
-        release: "\(spec.dcos.version)")
-      return try await Restore(Restoration(backup), onto: spec, keys: keys, context: context).run(
+      var restoration = Restoration(backups.archive(at: words[1]))
+      if has("--only") { restoration.stores.removeAll { !has($0.rawValue) } }
+      restoration.destroysVolumes = has("--destroy-volumes")
+      return try await Restore(restoration, onto: spec, keys: keys, context: context).run(
         delegate: delegate)
     case ("disks", "delete"):
       try await KeptDisks(spec, context: context).delete(
@@ -101,7 +105,7 @@ struct OperatorCommand: Sendable {
       try await snapshots.restore(words[2], delegate: delegate)
       _ = try await snapshots.awaitHealth(within: .seconds(1200))
     case ("snapshot", "delete"): try await snapshots.delete(words[2], delegate: delegate)
-    case ("plan", _), ("logs", _), ("events", _), ("disks", nil), ("wait", _), ("backup", _),
+    case ("plan", _), ("logs", _), ("events", _), ("disks", nil), ("wait", _),
       ("snapshot", "list"), ("status", _), ("repair", nil):
       break
     default: throw ForgeError(.internalFault, "is not simulated")

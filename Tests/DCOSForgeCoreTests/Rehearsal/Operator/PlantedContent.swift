@@ -19,20 +19,7 @@ enum PlantedContent {
         }
         world.machines[node.disk] = node
       }
-    }
-  }
-
-  /// Starts an app with a persistent volume, and returns its name unless the agent takes no tasks.
-  static func startApp(on agent: NodeName, _ cluster: SimulatedCluster) -> String? {
-    cluster.change { world in
-      let app = "app\(world.marathon.volumeCount + 1)x"
-      guard world.startResidentApp(app, on: agent, writing: "\(agent):\(app)"),
-        let volume = world.marathon.residents[app]?.volume
-      else { return nil }
-      for disk in world.ensemble.serving.compactMap(world.disk) {
-        world.machines[disk]?.data.content += " " + volume
-      }
-      return app
+      world.registerMarathon()
     }
   }
 

@@ -1,6 +1,7 @@
 @testable import ForgeEngine
 @testable import ForgeHealth
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRedaction
@@ -23,12 +24,19 @@ struct RandomOperator {
   private var printed: [Remedy] = []
   /// The volumes that some command has listed by their app's name.
   private var namedVolumes: Set<String> = []
+  /// The volumes that some command has listed as erased, whether or not they are gone yet.
+  private var doomedVolumes: Set<String> = []
+  private let backups: OperatorBackups
+  /// The apps that someone starts during the next command, each after a delay.
+  private var appsToCome: [(agent: NodeName, delay: Duration)] = []
   private(set) var log: [String] = []
   /// Whether the way back to health may erase something, because a command has agreed to that.
   var acceptsErasures = false
   /// Whether an incident also strikes a node that is off.
   var meetsEveryIncident = false
 
+  /// The unit that fails if its timer fires during a restore or a rebuild.
+  private static let timedUnit = "dcos-cockroachdb-config-change.service"
   private static let repeatRestore = Remedy.Action.fix("restore-interrupted")
 
   var cluster: SimulatedCluster { driver.cluster }
@@ -38,6 +46,7 @@ struct RandomOperator {
     scenario.beginning = .healthy
     driver = SimulationDriver(rehearsal, scenario, rehearsal.healthyCluster())
     PlantedContent.plant(on: driver.cluster)
+    backups = OperatorBackups(of: driver.cluster, rehearsal.spec)
   }
 
   private var wanted: WantedCluster {
@@ -77,23 +86,23 @@ struct RandomOperator {
       open.append((incident, incident.inject(driver)))
       note("\(incident)")
     case .mend:
-      // Once a wipe has applied a wrong edit, reverting it would be another wrong edit.
-      guard let oldest = open.first, !oldest.incident.isEdit || !acceptsErasures else { return }
+      guard let oldest = open.first, canRevert(oldest.incident) else { return }
       note("mended: \(open[0].incident)")
       open.removeFirst().undo()
     case .edit(let edit):
       edits.append(edit)
       note("edit: \(edit)")
     case .startApp(let agent):
-      // The repeated restore would rightly refuse to destroy the new volume, and ask to copy it.
-      guard
-        !cluster.state.machines.values.contains(where: {
-          $0.isFenced && $0.installedRole == .master
-        })
-      else { return }
       try wait()
-      if let app = PlantedContent.startApp(on: agent, cluster) { note("app \(app) on \(agent)") }
+      if let app = cluster.change({ $0.deployApp(on: agent) }) { note("app \(app) on \(agent)") }
+    case .startAppMeanwhile(let agent, let seconds): appsToCome.append((agent, .seconds(seconds)))
     }
+  }
+
+  /// Once a wipe has applied a wrong edit, reverting it would be another wrong edit. An agent's line
+  /// can always return.
+  private func canRevert(_ incident: Incident) -> Bool {
+    !incident.isEdit || !acceptsErasures || incident.kind == .missingLine
   }
 
   private mutating func note(_ event: String) {
@@ -105,6 +114,8 @@ struct RandomOperator {
     defer { isHurrying = false }
     guard !isHurrying else { return }
     _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(300)) }
+    cluster.change { $0.registerMarathon() }
+    try checkDestroyedVolumes()
   }
 
   /// Runs and judges a command, and returns the remedies that it advises, or nil if it succeeds.
@@ -139,10 +150,20 @@ struct RandomOperator {
     var act = command.act
     // `repair` leaves a due upgrade to `up`, and `--all` cannot name a master that the file lacks.
     if command.name == "repair", isUpgradeDue { act = .partialUp }
+    // `restore` leaves both an upgrade and a drained agent to `up`.
+    if command.name == "restore", isUpgradeDue || !before.ensemble.drained.isEmpty {
+      act = .partialUp
+    }
     if case .power(.stop, let nodes) = act, command.has("--all") || command.name == "snapshot" {
       act = .power(.stop, nodes.union(driver.rehearsal.spec.nodes(.master).map(\.name)))
     }
-    driver.run(line, act, interruption) { [delegate] in try await command.run($0, delegate)
+    for (agent, delay) in appsToCome {
+      cluster.change { $0.schedule(.deploysApp(agent), after: delay) }
+      log.append("# an app on \(agent), \(delay.brief) into the next command")
+    }
+    appsToCome = []
+    driver.run(line, act, interruption) { [delegate, backups] in
+      try await command.run($0, delegate, backups)
     }
     guard let last = driver.simulationRun.commandRuns.last else { return [] }
     log.append("dcosforge \(line)" + (interruption.map { " (\($0))" } ?? "") + " " + last.summary)
@@ -156,15 +177,19 @@ struct RandomOperator {
     // A kill may fall between the deletion and the creation of the metadata's copy.
     if case .killed = last.ending { namedVolumes = [] }
     if last.changes > 0, listed.contains(where: { $0.kind == .erase }) { acceptsErasures = true }
-    try Judge(
+    let judge = Judge(
       command: command, run: last, listed: listed, spec: wanted.spec, before: before,
-      after: cluster.state, followsKill: log.dropLast().contains { $0.hasSuffix("was killed") }
-    ).check()
+      after: cluster.state, followsKill: log.dropLast().contains { $0.hasSuffix("was killed") })
+    doomedVolumes.formUnion(judge.doomedVolumes)
+    try checkDestroyedVolumes()
+    try judge.check()
+    if command.name == "backup", last.succeeded { try judge.check(backup: backups.latest) }
     if command.name == "destroy", last.succeeded { forgetDestroyedCluster() }
     try checkMastersWentTogether(command, from: generations)
     try checkWaits(last)
     try checkStatus()
     try checkDrainsAreReported()
+    try checkRestoreIsReported()
     if mustStayHealthy, last.changes > 0 {
       try wait()
       if case let health = try status(), !health.isHealthy {
@@ -188,6 +213,21 @@ struct RandomOperator {
   }
 
   // MARK: checks
+
+  private func checkDestroyedVolumes() throws(Violation) {
+    let destroyed = cluster.read(\.marathon.destroyedVolumes)
+    guard let volume = destroyed.first(where: { !doomedVolumes.contains($0) }) else { return }
+    throw Violation("Marathon destroys a volume that no command has listed", volume)
+  }
+
+  private func checkRestoreIsReported() throws {
+    let masters = cluster.state.nodes.filter {
+      $0.isListening && $0.rebuild == nil && $0.files[RestoreRequest.archivePath] != nil
+    }
+    guard !masters.isEmpty, case let health = try status(), health.isHealthy else { return }
+    let text = StatusText(wanted.spec, health).closingLines.joined(separator: "\n")
+    if !text.contains("restore") { throw Violation("status hides an unfinished restore", text) }
+  }
 
   private func checkMastersWentTogether(_ command: OperatorCommand, from old: [NodeName: Int])
     throws(Violation)
@@ -233,7 +273,7 @@ struct RandomOperator {
     throw Violation("waits for what nobody starts", "\(timeout)")
   }
 
-  private func status() throws -> ClusterHealth {
+  func status() throws -> ClusterHealth {
     let wanted = wanted
     return try Simulation.run(on: cluster) { cluster in
       let context = ForgeContext(
@@ -285,6 +325,9 @@ struct RandomOperator {
     try wait()
     let health = try status()
     var remedies = printed + (health.unfinishedWipes + health.notes).flatMap(\.next)
+    if health.nodes.allSatisfy({ $0.role != .master || $0.isInstalled }) {
+      remedies += health.unfinishedRestore.map { [$0.remedy] } ?? []
+    }
     if remedies.isEmpty, !health.isHealthy { remedies = try driver.diagnose(wanted).next }
     // The operator knows that disks which are only out of sight are not lost for good.
     if open.contains(where: \.incident.kind.hidesDisks) {
@@ -312,6 +355,8 @@ struct RandomOperator {
         $0.incident.kind == .halfInstalled && "\($0.incident.node.name)" == error.subject
           && !line.contains(error.subject) && parse(line).isWipe
       }),
+      // An app that was deployed since a restore began needs a new consent.
+      error.next.last?.options != "--destroy-volumes",
       [.refused, .configuration].contains(error.category)
     {
       throw Violation("advice is refused", "\(line): \(error)")
@@ -326,8 +371,7 @@ struct RandomOperator {
     let content = PlantedContent.inUse(in: cluster.state)
     let mustKeep = !acceptsErasures && !hasBrokenAnInstallation
     try follow(goal)
-    // Once a wipe has applied a wrong edit, reverting it would be another wrong edit.
-    if !acceptsErasures { open.removeAll(where: \.incident.isEdit) }
+    open = open.filter { !$0.incident.isEdit || !canRevert($0.incident) }
     try follow("up")
     if mustKeep, let lost = content.subtracting(PlantedContent.inUse(in: cluster.state)).min() {
       throw Violation("recovery leaves content unused", lost)
@@ -370,6 +414,8 @@ struct RandomOperator {
           world.dropAgentID(agent.disk)
           world.startAgent(agent.disk)
         }
+      } else if let node = node(rerunningUnitBy: remedy) {
+        cluster.change { $0.setOutage(nil, of: Self.timedUnit, on: node.disk) }
       } else if case .external(.removeCopy) = remedy.action {
         cluster.change { world in
           for (key, pool) in world.pools {
@@ -377,7 +423,9 @@ struct RandomOperator {
           }
         }
       } else if remedy.action == Self.repeatRestore {
-        command = "restore BACKUP"
+        command = "diagnose"
+      } else if remedy.options == "--destroy-volumes" {
+        command += " " + remedy.options
       } else if let line = remedy.arguments {
         command = line
       }
@@ -387,13 +435,20 @@ struct RandomOperator {
 
   private func isPossible(_ remedy: Remedy) -> Bool {
     if open.contains(where: { $0.incident.isResolved(by: remedy) }) { return true }
+    if node(rerunningUnitBy: remedy) != nil { return true }
     return switch remedy.action {
     case .run: parse(remedy.arguments ?? "").isSimulated
-    case .retry: remedy.options.isEmpty
+    case .retry: ["", "--destroy-volumes"].contains(remedy.options)
     case .revert: !edits.isEmpty
     case Self.repeatRestore, .external(.removeCopy): true
     default: goneAgent(savedBy: remedy) != nil
     }
+  }
+
+  private func node(rerunningUnitBy remedy: Remedy) -> SimulatedNode? {
+    guard let command = remedy.command, command.steps == [["systemctl", "start", Self.timedUnit]]
+    else { return nil }
+    return NodeName(command.host).flatMap(cluster.state.node)
   }
 
   /// Returns an agent that was marked gone, if the remedy is to give it a new ID by hand.

@@ -141,9 +141,23 @@ import Testing
     #expect(log[1].contains("code 7: m1: stopped waiting: ZooKeeper cannot load its data"))
   }
 
+  @Test func restartDoesNotWaitForAnAgentWhoseInstallationIsBroken() {
+    let agent = Self.topologies[0].spec.nodes(.agent)[0]
+    let moves: [Move] = [
+      .incident(Incident(kind: .halfInstalled, node: agent)), .run("restart a1"),
+    ]
+    #expect(Trial(moves: moves).expectNoViolation()[1].contains("installation is broken"))
+  }
+
+  @Test func upOfTheOnlyAgentInTheFileRetiresNoOther() {
+    let agent = Self.topologies[0].spec.nodes(.agent)[1]
+    Trial(moves: [.incident(Incident(kind: .missingLine, node: agent)), .run("up a1")])
+      .expectNoViolation()
+  }
+
   @Test func upIsRefusedUntilAnInterruptedRestoreIsRepeated() {
-    let log = Trial(moves: [.run("restore BACKUP", .killAtChange(10))]).expectNoViolation()
-    #expect(log[1].hasPrefix("dcosforge up failed: dcos_gsi: a restore was interrupted"))
+    let log = Trial(moves: [.run("restore BACKUP", .killAtChange(13))]).expectNoViolation()
+    #expect(log[1].hasPrefix("dcosforge up failed: dcos_gsi: a restore is unfinished"))
   }
 
   /// Incidents that once led to advice that did not recover the cluster. The seed selects the

@@ -60,6 +60,7 @@ extension Samples {
       path: blueprint.identity.pool(on: HypervisorSpec()).path, available: .gibibytes(500),
       volumes: [blueprint.baseVolume.name])
     for node in wanted.spec.nodes {
+      if node.role.isAgent { observed.checkpointedVolumes[node.name] = [] }
       var domain = blueprint.domain(node, on: HypervisorSpec(), usesKVM: true)
       domain.metadata.hasCompletedFirstBoot = true
       domain.metadata.awaitsQuorumVerification = false

@@ -49,12 +49,15 @@ extension Glossary {
     install-master: `dcos_install.sh` on a master
     upgrade-masters: DC/OS on the masters is upgraded, one at a time
     stage-backup: a backup is unpacked on a master
-    replace-data: the master's services are stopped, and its data are those of the backup
+    stop-services: the master's services are stopped, and stay so across a reboot
+    compare-volumes: no persistent volume is lost beyond those that the plan has listed
+    replace-data: the master's data are those of the backup
     resume-services: the master's services are started again
     repair-epoch: ZooKeeper loads its data again after an epoch file was torn
     resync-zookeeper: a master's corrupt ZooKeeper data are replaced by those of the others
     save-survivor: the surviving masters are stopped, and the newest one's data are saved locally
     fence-master: a new master cannot start its services before it has the survivor's data
+    finish-restore: the master no longer records an unfinished restore
     finish-rebuild: the master no longer records an unfinished rebuild
     copy-replicated-log: a quorum of masters has Mesos's replicated log again, from one that kept \
     it

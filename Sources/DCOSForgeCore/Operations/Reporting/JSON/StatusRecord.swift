@@ -62,6 +62,8 @@ package struct StatusRecord: Codable, Sendable {
   package var unlistedAgents: [String]?
   /// The nodes with an unfinished wipe.
   package var unfinishedWipes: [String]?
+  /// Whether a restore has begun, and has not run its last step.
+  package var unfinishedRestore: Bool?
   /// The masters, then the agents, then the bootstrap node.
   package var nodes: [Node]
 
@@ -77,6 +79,7 @@ package struct StatusRecord: Codable, Sendable {
     drift = health.drift.isEmpty ? nil : health.drift
     unlistedAgents = health.unlistedAgents.isEmpty ? nil : health.unlistedAgents
     unfinishedWipes = health.unfinishedWipes.isEmpty ? nil : health.unfinishedWipes.map(\.subject)
+    unfinishedRestore = health.unfinishedRestore.map { _ in true }
     cause = health.firstCause.map { cause in
       Cause(
         node: cause.node.description, component: cause.component.rawValue,

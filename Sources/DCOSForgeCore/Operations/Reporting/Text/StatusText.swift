@@ -33,7 +33,7 @@ package struct StatusText: Sendable {
   }
 
   package var lines: [String] {
-    if let brief = creationLines ?? obstacleLines { return brief + wipeLines }
+    if let brief = creationLines ?? obstacleLines { return brief + noteLines }
     let whole = [
       ensemble, masterFailure, health.survival,
       health.sampling.map { "connectivity is sampled: \($0)" },
@@ -48,9 +48,10 @@ package struct StatusText: Sendable {
     }
   }
 
-  private var wipeLines: [String] {
-    SharedFailure.all(health.unfinishedWipes + health.notes, in: spec).flatMap { wipe in
-      ["note: \(wipe.headline)"] + wipe.detailLines.map { "  " + $0 }
+  private var noteLines: [String] {
+    let restore = health.unfinishedRestore.map { [$0.error(on: spec.name)] } ?? []
+    return SharedFailure.all(restore + health.unfinishedWipes + health.notes, in: spec).flatMap {
+      ["note: \($0.headline)"] + $0.detailLines.map { "  " + $0 }
     }
   }
 
@@ -60,7 +61,7 @@ package struct StatusText: Sendable {
       ?? (health.isNew
         ? "note: the installation is unfinished; \(dcosforge: "up") resumes it" : nil)
     let faults = health.isHealthy ? Set(health.risks.flatMap(\.codes).map(\.rawValue)) : []
-    return wipeLines + faults.sorted().map { "note: \(dcosforge: ["explain", $0]) has the fix" }
+    return noteLines + faults.sorted().map { "note: \(dcosforge: ["explain", $0]) has the fix" }
       + [note, "\(spec.name) is \(health.summary)"].compactMap(\.self)
   }
 
@@ -69,6 +70,7 @@ package struct StatusText: Sendable {
     let cause = health.obstacle?.summary ?? health.firstCause?.description
     return "\(spec.name) \(health.verdict.rawValue)" + (cause.map { ": \($0)" } ?? "")
       + (health.unfinishedWipes.isEmpty ? "" : "; a wipe is unfinished")
+      + (health.unfinishedRestore == nil ? "" : "; a restore is unfinished")
   }
 
   private var nodeTable: [String] {

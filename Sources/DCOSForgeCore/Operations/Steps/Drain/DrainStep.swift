@@ -42,8 +42,10 @@ struct DrainStep: Step {
         try await context.machines.updateMetadata(of: [node]) { [owners] in $0.volumeOwners = owners
         }
       }
-      if vm.metadata.agentID == nil, !vm.metadata.pending.contains(.installation) {
-        try await context.recordAgentIDs(of: [node])
+      if vm.metadata.agentID == nil, !vm.metadata.pending.contains(.installation),
+        let id = await context.listedAgents()?.id(at: vm.metadata.address)
+      {
+        try await context.machines.updateMetadata(of: [node]) { $0.agentID = id }
       }
     }
     return outcome

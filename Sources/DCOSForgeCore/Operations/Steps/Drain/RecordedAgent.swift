@@ -127,17 +127,11 @@ struct RecordedAgent {
 }
 
 extension StepContext {
-  /// Stores each agent's ID in its VM's metadata, and returns whether the leader lists them all.
-  @discardableResult
-  func recordAgentIDs(of nodes: [NodeSpec]) async throws(ForgeError) -> Bool {
-    let agents = nodes.filter { $0.role.isAgent && $0.existing == nil }
-    for master in spec.nodes(.master) where !agents.isEmpty {
-      guard let list = try? await mesos.agents(via: master), list.agents != nil else { continue }
-      try await machines.updateMetadata(of: agents) {
-        $0.agentID = list.id(at: $0.address) ?? $0.agentID
-      }
-      return agents.allSatisfy { list.id(at: $0.address) != nil }
+  /// Returns the leader's agents, or the one with that ID, through the first master that has them.
+  func listedAgents(id: String? = nil) async -> AgentsReport? {
+    for master in spec.nodes(.master) {
+      if let list = try? await mesos.agents(via: master, id: id), list.agents != nil { return list }
     }
-    return false
+    return nil
   }
 }

@@ -19,7 +19,7 @@ struct RetireStep: Step {
     if vm.record.state.isOn, !vm.metadata.pending.contains(.installation) {
       try await context.guardAgent(node, before: "retire")
     }
-    if node.role.isAgent { try await recordAgent(node, context) }
+    let id = node.role.isAgent ? try await recordAgent(node, context) : nil
     if node.role.isAgent, context.spec.dcos.version.drainsAgents {
       let limited = context.limited(to: context.limits.join)
       try await DrainStep(agent: agent).runTransition(
@@ -35,20 +35,36 @@ struct RetireStep: Step {
     // cluster only if it has never been part of the quorum.
     let isMember = node.role.isAgent && vm.metadata.hasCompletedFirstBoot
     _ = try await StopStep(node: node, mode: isMember ? .guarded : .forced).run(context)
+    let volumes = await volumes(ofAgent: id, context)
     try await machines.undefineKeepingDisks(try await machines.findVM(of: agent) ?? vm)
+    // The record comes last, so that no VM can run beside it. Without it, the volumes are unknown.
+    if let volumes {
+      let names = context.blueprint.identity.volumes(of: agent, generation: vm.metadata.generation)
+      try? await machines.upload(
+        KeptVolumes(ids: volumes).file, as: names.keptVolumes, on: vm.record.hypervisor)
+    }
     return .changed("retired; its disks are kept")
   }
 
-  /// Records the agent's ID, and the apps that will wait for its volumes, if Mesos lists it.
-  private func recordAgent(_ node: NodeSpec, _ context: StepContext) async throws(ForgeError) {
-    for master in context.spec.nodes(.master) {
-      guard let list = try? await context.mesos.agents(via: master), list.agents != nil else {
-        continue
-      }
-      return try await context.machines.updateMetadata(of: [node]) {
-        $0.agentID = $0.agentID ?? list.id(at: node.address)
-        $0.volumeOwners = list.agents(at: node.address).first?.volumes.owners ?? $0.volumeOwners
-      }
+  /// Records the agent's ID, and the apps that will wait for its volumes, if Mesos lists it. Returns
+  /// that ID.
+  private func recordAgent(_ node: NodeSpec, _ context: StepContext) async throws(ForgeError)
+    -> String?
+  {
+    guard let list = await context.listedAgents() else { return nil }
+    try await context.machines.updateMetadata(of: [node]) {
+      $0.agentID = $0.agentID ?? list.id(at: node.address)
+      $0.volumeOwners = list.agents(at: node.address).first?.volumes.owners ?? $0.volumeOwners
     }
+    return list.id(at: node.address)
+  }
+
+  /// Returns the volumes of an agent that is off, and so can get no more. Mesos goes on listing it
+  /// for some minutes.
+  private func volumes(ofAgent id: String?, _ context: StepContext) async -> Set<String>? {
+    guard let id,
+      let entry = await context.listedAgents(id: id)?.readable.first(where: { $0.id == id })
+    else { return nil }
+    return Set(entry.volumes.map(\.id))
   }
 }

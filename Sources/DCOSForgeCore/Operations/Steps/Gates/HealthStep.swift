@@ -28,26 +28,39 @@ struct HealthStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let nodes = context.spec.nodes.filter { !excluded.contains($0.name) }
     let reader = context.healthReader(for: nodes)
-    var unrecorded = nodes.filter { $0.existing == nil }
+    let vms = nodes.filter { $0.existing == nil }
+    var unrecorded = vms
+    var hasBegunRecording = false
     var watch = context.faultWatch
     var awaited: Set<NodeName> = []
     var healthy: [NodeName: NodeObservation] = [:]
     var reruns: [NodeName: Int] = [:]
-    // Agent IDs are stored in the VMs' metadata here instead of in the `join` step, so that one
-    // query serves all agents. They are stored before the wait for health, because the cluster may
-    // never become healthy.
-    var hasAgentIDs = (try? await context.recordAgentIDs(of: nodes)) ?? false
     return try await context.wait(timeout: timeout(nil, context), maxInterval: Self.maxInterval) {
-      // An agent that becomes healthy later may have a new ID, so the IDs must then be recorded
-      // again.
-      defer { hasAgentIDs = false }
-      // Every DC/OS installation of this run has succeeded at this point. That is recorded in the
-      // VMs' metadata here, so that one listing of the domains serves all nodes.
+      let reused = healthy.keys
+      var health = await reader.read(reusing: &healthy)
+      if health.verdict == .healthy, !reused.isEmpty {
+        // A healthy verdict that reused earlier readings is confirmed by querying those nodes
+        // again, because they may have become unhealthy since.
+        for node in reused { healthy[node] = nil }
+        health = await reader.read(reusing: &healthy)
+      }
+      // What was seen is recorded in the VMs' metadata here instead of in each node's steps, so that
+      // one listing of the domains and one query of Mesos serve all nodes. That does not wait for
+      // health, because the cluster may never become healthy.
+      let installed = Set(health.nodes.filter(\.isInstalled).map(\.node))
+      // An agent that becomes healthy later may have a new ID.
+      let due =
+        health.isHealthy
+        ? vms : unrecorded.filter { !hasBegunRecording || installed.contains($0.name) }
+      let agents = due.contains(where: \.role.isAgent) ? await context.listedAgents() : nil
       var failure: ForgeError?
       do throws(ForgeError) {
-        try await context.machines.updateMetadata(of: unrecorded) { metadata in
-          metadata.pending.subtract([.installation, .blank])
-          if untested.contains(metadata.node) { metadata.pending.insert(.trial) }
+        try await context.machines.updateMetadata(of: due) { metadata in
+          if installed.contains(metadata.node) {
+            metadata.pending.subtract([.installation, .blank])
+            if untested.contains(metadata.node) { metadata.pending.insert(.trial) }
+            metadata.agentID = agents?.id(at: metadata.address) ?? metadata.agentID
+          }
           // A wipe is committed by incrementing the node's generation. If that is not ahead of this
           // VM's, any wipe was killed before its commit, so the VM's mark for replacement is
           // removed.
@@ -62,17 +75,10 @@ struct HealthStep: Step {
             awaited.insert(metadata.node)
           }
         }
-        unrecorded = []
+        unrecorded.removeAll { installed.contains($0.name) }
+        hasBegunRecording = true
       } catch {
         failure = error
-      }
-      let reused = healthy.keys
-      var health = await reader.read(reusing: &healthy)
-      if health.verdict == .healthy, !reused.isEmpty {
-        // A healthy verdict that reused earlier readings is confirmed by querying those nodes
-        // again, because they may have become unhealthy since.
-        for node in reused { healthy[node] = nil }
-        health = await reader.read(reusing: &healthy)
       }
       guard health.isHealthy else {
         await rerunFailedServices(health, &reruns, context)
@@ -84,7 +90,6 @@ struct HealthStep: Step {
         try await context.machines.updateMetadata(of: back) {
           $0.pending.subtract(Self.endedByHealth)
         }
-        if !hasAgentIDs { try await context.recordAgentIDs(of: nodes) }
       } catch {
         failure = error
       }

@@ -87,6 +87,12 @@ struct MachineStep: Step {
     let machines = context.machines
     let pool = try await pool(context) ?? PoolListing([])
     let kept = blueprint.keptVolumes(of: node, among: pool.volumes)
+    // The record of the persistent volumes is outdated once the agent runs again.
+    let record = blueprint.volumes(node).keptVolumes
+    if pool.volumes.contains(record), returning != nil || reinstalling != nil {
+      try await context.gate.erase(
+        VolumeID(record, in: blueprint.identity.poolName, on: machines.placement[node.name]))
+    }
     if let kept, let returning {
       var domain = domain.using(kept)
       domain.metadata = returning

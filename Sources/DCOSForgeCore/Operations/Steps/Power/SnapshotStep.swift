@@ -37,6 +37,7 @@ struct SnapshotStep: Step {
       }
       throw error
     }
+    if action == .revert { await context.markKeptDisks() }
     return .changed(vms.count.of("VM"))
   }
 

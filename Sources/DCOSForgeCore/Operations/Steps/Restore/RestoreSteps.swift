@@ -6,13 +6,21 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// A step that replaces a master's data with the staged backup. The services stay stopped, even
-/// across a reboot, until ``ResumeServicesStep`` runs.
+/// A step that stops a master's services. They stay stopped, even across a reboot, until
+/// ``ResumeServicesStep`` runs.
+struct StopServicesStep: Step {
+  let master: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    .changed("services stopped" + (try await context.restore(.stop, on: master)))
+  }
+}
+
 struct ReplaceDataStep: Step {
   let master: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    .changed("services stopped, data replaced" + (try await context.restore(.replace, on: master)))
+    .changed("data replaced" + (try await context.restore(.replace, on: master)))
   }
 }
 
@@ -23,7 +31,8 @@ struct ResumeServicesStep: Step {
   let losses: [Loss]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    try await context.gate.incur(losses.map(\.key)) { () async throws(ForgeError) in
+    try await context.gate.incur(losses.filter { !$0.awaitsReturn }.map(\.key)) {
+      () async throws(ForgeError) in
       .changed("services started" + (try await context.restore(.resume, on: master)))
     }
   }
@@ -76,6 +85,14 @@ struct RestartClientsStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     .changed("restarted" + (try await context.restore(.clients, on: node)))
+  }
+}
+
+struct FinishRestoreStep: Step {
+  let master: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    .changed("finished" + (try await context.restore(.finish, on: master)))
   }
 }
 

@@ -4,19 +4,25 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// A step that unpacks the backup next to a master's live data, without stopping any service.
+/// A step that marks a restore as begun on a master, and unpacks the backup next to the live data,
+/// without stopping any service.
 struct StageBackupStep: Step {
   let master: NodeSpec
   var replacesOverlay = false
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let restoration = context.restoration
+    guard restoration.stores != [.mesos] else {
+      _ = try await context.report(of: .begin, on: master)
+      return .changed("nothing to unpack")
+    }
     if restoration.stores.contains(.zooKeeper) { try await checkQuorumScript(context) }
     let backup = restoration.backup
     let space = restoration.request(.space, on: master, of: context.spec)
     let result = try await context.run(
       .restore(space), on: master, timeout: context.connections.queryTimeout)
     _ = try RestoreReport(result, on: master.name)
+    if !space.rebuilds { _ = try await context.report(of: .begin, on: master) }
     try await context.upload(backup.file, to: RestoreRequest.archivePath, mode: 0o600, on: master)
     _ = try await context.report(of: .stage, on: master, replacingOverlay: replacesOverlay)
     return .changed("unpacked \(backup.unpackedSize.rounded)")

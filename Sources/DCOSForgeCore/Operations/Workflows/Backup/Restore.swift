@@ -7,8 +7,8 @@ package import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// The replacement of all masters' data with that of a backup. Every run performs the whole
-/// restore, so a run that was killed can be repeated.
+/// The replacement of all masters' data with that of a backup. A run that was killed can be
+/// repeated.
 package struct Restore: Sendable {
   private let restoration: Restoration
   private let workflow: Workflow
@@ -44,7 +44,9 @@ package struct Restore: Sendable {
     }
     let mesos = MesosClient(spec, connections: prepared.connections)
     var lines: [String] = []
-    if restoration.stores.contains(.zooKeeper) {
+    if restoration.isResumed(on: prepared.observed.descriptions, of: spec) {
+      lines = ["an earlier run has replaced the masters' data, so only its last steps are left"]
+    } else if restoration.stores.contains(.zooKeeper) {
       let changes = (try? await mesos.workloads())?.differences(from: backup.workloads)
       lines =
         changes.map { $0.isEmpty ? ["no app, pod or job definition differs"] : $0 }

@@ -27,6 +27,7 @@ package struct Diagnosis: Sendable {
   private var remedies: [Remedy] {
     guard !health.isHealthy else { return [] }
     if let obstacle = health.obstacle { return obstacle.next }
+    if let restore = health.unfinishedRestore, restore.phase == .stopped { return [restore.remedy] }
     if let fault {
       let wipe = health.unfinishedWipes.first { $0.subject == health.firstCause?.node.description }
       let commands = fault.next.compactMap(\.command)

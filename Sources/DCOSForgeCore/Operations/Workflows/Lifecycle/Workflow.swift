@@ -60,7 +60,7 @@ package struct Workflow: Sendable {
     for case .saveSurvivor(let masters) in plan.steps.map(\.action) where plan.refusals.isEmpty {
       let observer = Observer(
         blueprint: planner.blueprint, context: context, connections: connections)
-      observed.volumesLostByRebuild = await observer.volumes(unknownTo: masters)
+      await observer.addForRebuild(from: masters, to: &observed)
       plan = self.planner(for: observed).plan()
     }
     // If the plan needs a confirmation that cannot be given, it will not run, so the masters'

@@ -1,6 +1,6 @@
 package import ForgeDCOS
 package import ForgeModel
-import ForgeNodeProtocol
+package import ForgeNodeProtocol
 import ForgeSupport
 
 package struct ClusterHealth: Hashable, Sendable {
@@ -47,6 +47,7 @@ package struct ClusterHealth: Hashable, Sendable {
   package var isNew = false
   /// One error for each node with an unfinished wipe, with the remaining work and how to continue.
   package var unfinishedWipes: [ForgeError] = []
+  package var unfinishedRestore: UnfinishedRestore?
   /// A note for each agent that has persistent volumes on a kept disk, or that a run left drained.
   package var notes: [ForgeError] = []
 }
@@ -88,6 +89,7 @@ extension ClusterHealth {
     let isHealthy = !health.isEmpty && health.allSatisfy(\.state.isGood)
     self.init(
       verdict: outage ?? (isHealthy ? .healthy : .degraded), nodes: health)
+    unfinishedRestore = UnfinishedRestore(among: reports.compactMap { $0?.restoring })
     isBehindWorkstation = (clocks.offsetFromWorkstation ?? 0) < 0
     guard !isHealthy else { return }
     let finder = CauseFinder(health, version: version, hasZooKeeperQuorum: plane.hasZooKeeperQuorum)

@@ -11,7 +11,7 @@ extension KnownFaults {
         .init(.journal(.otherUnits), "a restore is in progress"),
       ],
       cause: "restore keeps ZooKeeper and etcd stopped until every master has the data",
-      fix: "run the same restore command again", command: .dcosforge("history"),
+      fix: "run the same restore command again, which status shows", command: .dcosforge("status"),
       source: "the backup guide (`man dcosforge`)"),
     KnownFault(
       "majority-lost", "a majority of the masters have lost their data",

@@ -117,6 +117,10 @@ package struct NodeHealth: Hashable, Sendable {
   /// The number of agents that Mesos lists, if this node is the leader and reported it.
   package var listedAgents: Int?
   package var leadsMesos = false
+  private var hasDCOS = false
+
+  /// Whether the node was seen to have DC/OS or, as the bootstrap node, to serve it.
+  package var isInstalled: Bool { role == .bootstrap ? self[.installer]?.found == .ok : hasDCOS }
 
   var hasUnreachableHypervisor: Bool { if case .unknown = machine { true } else { false } }
 
@@ -150,6 +154,7 @@ package struct NodeHealth: Hashable, Sendable {
     case .success(let reading):
       let dcos = reading.installation
       release = dcos.release.flatMap { $0.isEmpty ? nil : "\($0) (\(dcos.configuration ?? ""))" }
+      hasDCOS = dcos.state == "installed"
       active = reading.active
       if let metrics = reading.masterMetrics, metrics.isLeading {
         leadsMesos = true

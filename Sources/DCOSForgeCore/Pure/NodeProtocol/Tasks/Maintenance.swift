@@ -28,7 +28,7 @@ package enum ZooKeeperRepair: Hashable, Sendable {
   case repairEpochs
   /// A move of all ZooKeeper data out of the way, so that ZooKeeper starts without any.
   case reset
-  /// A read-only listing of those persistent volumes whose IDs ZooKeeper's data does not mention.
+  /// A read-only listing of those persistent volumes whose IDs are in no znode that would load.
   case listUnknown(volumes: [String])
 }
 
@@ -82,8 +82,12 @@ extension NodeScript {
       case .reset: ("reset", [])
       case .listUnknown(let volumes): ("list_unknown", volumes)
       }
+    let program = volumes.isEmpty ? [] : PackageResources.detach_zookeeper_py
     return NodeScript(
-      [("part", .text(part)), ("volumes", .list(volumes))],
+      [
+        ("part", .text(part)), ("volumes", .list(volumes)),
+        ("program", .text(String(decoding: program, as: UTF8.self))),
+      ],
       files: [PackageResources.repair_zookeeper_sh])
   }
 }

@@ -27,6 +27,8 @@ package struct BackupArchive: Hashable, Sendable {
   package var missing = ""
   /// The saved API responses of the schedulers and Mesos, by file name.
   package var listings: [String: [UInt8]] = [:]
+  /// The UUIDs in the ZooKeeper data that a restore would load.
+  package var uuids: Set<String> = []
 
   package init(path: String, file: LocalArtifact, clusterID: String, release: String) {
     self.path = path
@@ -64,6 +66,13 @@ package struct BackupArchive: Hashable, Sendable {
 
   package var state: SavedState {
     SavedState(state: listings["state.json"], slaves: listings["slaves.json"])
+  }
+
+  /// Returns those of the persistent volumes that the restored schedulers would know. What Mesos
+  /// listed counts only for an ID without a UUID, whose framework keeps its state in its own way.
+  package func knownVolumes(among ids: Set<String>) -> Set<String> {
+    let listed = Set(state.volumes?.map(\.id) ?? [])
+    return ids.filter { PersistentVolume.uuid(in: $0).map(uuids.contains) ?? listed.contains($0) }
   }
 
   package var settings: MesosSettings? {

@@ -33,14 +33,35 @@ package struct Restoration: Hashable, Sendable {
   /// number of minutes since 1970, which exceeds the number of elections in any real ensemble.
   package static func epoch(atMilliseconds now: Int64) -> Int64 { now / 60_000 }
 
-  /// The databases that are replaced while their servers are stopped.
-  var offlineStores: [BackupStore] { stores.filter { $0 == .zooKeeper || $0 == .etcd } }
+  var offlineStores: [BackupStore] { stores.filter(\.isReplacedOffline) }
+
+  var mark: RestoreMark {
+    var mark = RestoreMark(
+      archive: backup.path, checksum: "\(backup.file.sum)", stores: stores, epoch: epoch)
+    mark.isPartial = stores != backup.stores
+    mark.force = force
+    mark.destroysVolumes = destroysVolumes
+    return mark
+  }
+
+  /// Returns whether an earlier run has already started the services on this backup's data, so that
+  /// only the steps after that are left. Those load files that the first master must still have.
+  package func isResumed(on masters: [NodeName: NodeDescription], of spec: ClusterSpec) -> Bool {
+    guard spec.nodes(.master).first.flatMap({ masters[$0.name]?.restoring }) != nil else {
+      return false
+    }
+    let begun = masters.values.compactMap(\.restoring)
+    guard let earlier = begun.first(where: { $0.phase == .resumed })?.mark else { return false }
+    return begun.allSatisfy { $0.mark == earlier } && earlier.checksum == mark.checksum
+      && earlier.stores == stores
+  }
 
   package func request(
     _ part: RestoreRequest.Part, on node: NodeSpec, of spec: ClusterSpec
   ) -> RestoreRequest {
     var request = RestoreRequest(part, on: node, of: spec)
     request.stores = stores
+    request.mark = mark
     request.force = force
     request.epoch = epoch
     request.size = ByteCount(bytes: backup.file.content.count)
@@ -50,14 +71,11 @@ package struct Restoration: Hashable, Sendable {
   }
 }
 
-/// The agents' current volumes, IDs and tasks, which show what a restore would lose.
+/// The agents' current IDs and tasks, which show what a restore would interrupt.
 package struct AgentSurvey: Hashable, Sendable {
-  package var volumes: Set<PersistentVolume> = []
   package var ids: Set<String> = []
   /// The IDs of the running tasks of each agent that responded.
   package var tasks: [NodeName: Set<String>] = [:]
-  /// The agents whose volumes are unknown, as neither the agent nor the Mesos leader listed them.
-  package var unknown: Set<NodeName> = []
 
   package init() {}
 }

@@ -2,48 +2,80 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The planner for `restore`. Its steps are the same whatever an interrupted run left behind.
+/// The planner for `restore`. It repeats all steps of an interrupted run, unless that run has
+/// already started the services on the backup's data.
 struct RestorePlanner {
   let spec: ClusterSpec
   let restoration: Restoration
+  let observed: ObservedCluster
   let step: StepFactory
 
   private static let listedTasks = 10
   private static let listedVolumes = 50
 
-  func plan(masters: [NodeName: NodeDescription], agents: AgentSurvey) -> Plan {
-    for master in spec.nodes(.master) {
-      if let own = masters[master.name], let refusal = refusal(of: master, own) {
+  private var masters: [NodeSpec] { spec.nodes(.master) }
+  private var stores: [BackupStore] { restoration.stores }
+
+  private var unfinished: UnfinishedRestore? {
+    UnfinishedRestore(among: masters.compactMap { observed.descriptions[$0.name]?.restoring })
+  }
+
+  func plan() -> Plan {
+    if let error = masters.lazy.compactMap(absence).first { return Plan(refusing: error) }
+    for master in masters {
+      if let own = observed.descriptions[master.name], let refusal = refusal(of: master, own) {
         return Plan(refusing: refusal)
       }
     }
-    var steps = restoreSteps
+    if restoration.isResumed(on: observed.descriptions, of: spec) {
+      return Plan(ordering: finalSteps + [step.health(requiring: finalSteps)])
+    }
+    if let refusal = stoppedServicesRefusal { return Plan(refusing: refusal) }
+    var steps = replacementSteps + finalSteps
     var refusals: [ForgeError] = []
     // The lost tasks and volumes are attributed to the step that resumes the services, because the
     // schedulers act on their restored data as soon as they run again.
-    if restoration.stores.contains(.zooKeeper),
+    if stores.contains(.zooKeeper),
       let resume = steps.firstIndex(where: { $0.id.kind == .resumeServices })
     {
-      let saved = restoration.backup.state
-      let volumes = Loss.erasures(of: agents.volumes.subtracting(saved.volumes ?? []), in: spec)
-      steps[resume].losses = volumes + agentLosses(agents, saved)
+      let comparison = VolumeComparison(spec, observed)
+      let volumes = comparison.losses(
+        on: "the backup", knowing: restoration.backup.knownVolumes(among: comparison.volumes))
+      steps[resume].losses = volumes + taskLosses
+      steps.append(
+        step(
+          .compareVolumes(
+            agents: comparison.askedAgents, with: .backup(mayCancel: unfinished?.phase != .stopped)),
+          reason: "an app may have been deployed since the plan"))
       if !volumes.isEmpty, !restoration.destroysVolumes {
-        refusals = [Self.refusal(destroying: volumes, saved)]
+        refusals = [refusal(destroying: volumes, comparison)]
       }
     }
-    let warnings = planOverlay(&steps, masters, agents)
+    let warnings = planOverlay(&steps) + supersededRestoreWarnings
     return Plan(
       ordering: steps + [step.health(requiring: steps)], refusals: refusals, warnings: warnings)
+  }
+
+  /// A refusal if this restore would not start a database that an unfinished one keeps stopped.
+  private var stoppedServicesRefusal: ForgeError? {
+    guard let unfinished, unfinished.phase == .stopped else { return nil }
+    let stopped = (unfinished.mark?.stores ?? [.zooKeeper]).filter(\.isReplacedOffline)
+    return stopped.allSatisfy(stores.contains) ? nil : unfinished.error(on: spec.name)
+  }
+
+  private var supersededRestoreWarnings: [String] {
+    let left = unfinished?.mark?.stores.filter { !stores.contains($0) } ?? []
+    return left.isEmpty
+      ? [] : ["this ends an unfinished restore, which may not have restored \(left.names)"]
   }
 
   /// Decides whether to restore the overlay network's subnets, and returns the warnings. New
   /// masters would assign the subnets again in order of arrival, while existing agents keep their
   /// old ones (`overlay/master.cpp` of dcos-mesos-modules).
-  private func planOverlay(
-    _ steps: inout [PlannedStep], _ masters: [NodeName: NodeDescription], _ agents: AgentSurvey
-  ) -> [String] {
+  private func planOverlay(_ steps: inout [PlannedStep]) -> [String] {
     let backup = restoration.backup
-    let masters = masters.values.map(\.about)
+    let agents = observed.survey
+    let masters = observed.descriptions.values.map(\.about)
     let areNew = !masters.contains { $0.clusterID == backup.clusterID }
     // The overlay network's replicated log is restored on all masters or on none, because restored
     // replicas could outvote a replica that knows newer agents.
@@ -71,27 +103,34 @@ struct RestorePlanner {
     ]
   }
 
-  private var restoreSteps: [PlannedStep] {
-    let masters = spec.nodes(.master)
-    let stores = restoration.stores
+  private func erasure(on master: NodeSpec) -> Loss {
+    let data = stores.filter { $0 != .mesos }.names
+    return Loss(.erase, .data, of: master.name, "what was stored since the backup in \(data)")
+  }
+
+  private var replacementSteps: [PlannedStep] {
     let offline = restoration.offlineStores
-    func erasure(of stores: [BackupStore], on master: NodeSpec) -> Loss {
-      let data = stores.filter { $0 != .mesos }.names
-      return Loss(.erase, .data, of: master.name, "what was stored since the backup in \(data)")
+    guard !offline.isEmpty else {
+      return [step(.stageBackup(masters[0].name), reason: "the first master loads the backup")]
     }
-    let staging = offline.isEmpty ? masters.prefix(stores.contains(.users) ? 1 : 0) : masters[...]
-    var steps = staging.map {
-      step(.stageBackup($0.name), reason: "unpack the backup while the cluster runs")
-    }
-    for master in offline.isEmpty ? [] : masters {
-      var replace = step(
-        .replaceData(master.name), reason: "stop \(offline.names) and replace the data")
-      let services = offline.contains(.zooKeeper) ? "DC/OS's services" : "etcd"
-      replace.losses = [
-        Loss(.interrupt, .services, of: master.name, "\(services), on all masters at once"),
-        erasure(of: stores, on: master),
+    let services = offline.contains(.zooKeeper) ? "DC/OS's services" : "etcd"
+    return masters.flatMap { master in
+      var stop = step(.stopServices(master.name), reason: "stop \(offline.names)")
+      stop.losses = [
+        Loss(.interrupt, .services, of: master.name, "\(services), on all masters at once")
       ]
-      steps += [replace, step(.resumeServices(master.name), reason: "start the services")]
+      var replace = step(.replaceData(master.name), reason: "put the backup's data in place")
+      replace.losses = stop.losses + [erasure(on: master)]
+      let stage = step(
+        .stageBackup(master.name), reason: "unpack the backup while the cluster runs")
+      return [stage, stop, replace]
+    }
+  }
+
+  /// The steps from the start of the services on.
+  private var finalSteps: [PlannedStep] {
+    var steps = (restoration.offlineStores.isEmpty ? [] : masters).map {
+      step(.resumeServices($0.name), reason: "start the services")
     }
     if stores.contains(.zooKeeper) {
       steps.append(step(.quorum, reason: "the masters must elect a leader again"))
@@ -101,13 +140,12 @@ struct RestorePlanner {
     }
     if stores.contains(.users) {
       steps.append(step(.restoreUsers, reason: "the backup holds the IAM database"))
-      steps[steps.count - 1].losses = [erasure(of: stores, on: masters[0])]
+      steps[steps.count - 1].losses = [erasure(on: masters[0])]
     }
     if stores.contains(.mesos) {
       steps.append(step(.restoreMesos, reason: "the backup holds Mesos's settings"))
     }
-    let affectedMasters: [NodeSpec] = staging.isEmpty ? [] : masters
-    let clients = stores.contains(.etcd) ? spec.members : affectedMasters
+    let clients = stores.contains(.etcd) ? spec.members : stores == [.mesos] ? [] : masters
     return steps
       + clients.map { node in
         var restart = step(.restartClients(node.name), reason: "they have cached the replaced data")
@@ -115,47 +153,85 @@ struct RestorePlanner {
         restart.losses = [Loss(.interrupt, .services, of: node.name, "\(services), for a restart")]
         return restart
       }
+      + masters.map { master in
+        let others = master == masters[0] ? masters.dropFirst() : []
+        return step(
+          .finishRestore(master.name), reason: "until then, status reports it",
+          requires: others.map { StepID(.finishRestore, $0.name) })
+      }
   }
 
-  /// Returns the tasks that the restored schedulers will kill, and any newer tasks and volumes on
-  /// agents that do not respond.
-  private func agentLosses(_ agents: AgentSurvey, _ saved: SavedState) -> [Loss] {
-    spec.members.filter(\.role.isAgent).flatMap { agent -> [Loss] in
-      let volumes = Loss(
-        .erase, .data, of: agent.name,
-        "any persistent volumes created since the backup, on agents that do not respond")
+  /// The tasks that the restored schedulers will kill.
+  private var taskLosses: [Loss] {
+    let saved = restoration.backup.state
+    return spec.members.filter(\.role.isAgent).compactMap { agent in
       var detail = "any tasks started since the backup"
-      if let running = agents.tasks[agent.name], let known = running.isEmpty ? [] : saved.tasks {
+      if let running = observed.survey.tasks[agent.name],
+        let known = running.isEmpty ? [] : saved.tasks
+      {
         let tasks = running.subtracting(known).sorted()
         let ids = tasks.prefix(Self.listedTasks).map { $0.shortened(to: 120).printable }
-        guard !tasks.isEmpty else { return [] }
+        guard !tasks.isEmpty else { return nil }
         detail =
           "\(tasks.count.of("task")) started since the backup (\(ids.joined(separator: ", "))"
           + (tasks.count > ids.count ? ", …)" : ")")
       }
-      return (agents.unknown.contains(agent.name) ? [volumes] : [])
-        + [Loss(.interrupt, .tasks, of: agent.name, detail)]
+      return Loss(.interrupt, .tasks, of: agent.name, detail)
     }
   }
 
-  private static func refusal(destroying volumes: [Loss], _ saved: SavedState) -> ForgeError {
-    let count = volumes.count.of("persistent volume")
-    let lines = volumes.prefix(listedVolumes).map { loss in
-      loss.detail + (loss.key.node.map { " on \($0)" } ?? "")
-    }
+  private func refusal(destroying volumes: [Loss], _ comparison: VolumeComparison) -> ForgeError {
+    let certain = volumes.count { ![.data, .keptVolumes].contains($0.key.object) }
+    var next = comparison.holders.filter { $0.volumes == nil }.map(remedy).gathered(by: \.self)
+      .map { $0[0] }
+    next.append(
+      unfinished?.phase == .stopped
+        ? .external(
+          .fixNode, "if the restore has replaced no data, abandon it as the backup guide says")
+        : .external(.changeArguments, "restore only other parts, such as --only mesos"))
     return ForgeError(
       .refused,
-      saved.volumes == nil
-        ? "the restore may destroy \(count): this backup does not list the ones that it knows"
-        : "the restore would destroy \(count) created since the backup",
-      observed: (lines + (volumes.count > lines.count ? ["…"] : [])).joined(separator: "\n"),
-      next: [
-        .external(.changeArguments, "leave ZooKeeper out with --only"),
+      certain == 0
+        ? "the restore may destroy persistent volumes that cannot be listed"
+        : "the restore would destroy \(certain.of("persistent volume")) that the backup lacks",
+      observed: volumes.listing(limit: Self.listedVolumes),
+      next: next + [
         .retry(
-          "copy what you need, then repeat", with: "--destroy-volumes", erasing: "those volumes"),
+          "save the volumes with \(dcosforge: "cp -r NODE:/var/lib/mesos/slave/volumes DIRECTORY") "
+            + "and those of any /dcos/volumeN, then repeat", with: "--destroy-volumes",
+          erasing: "those volumes")
       ],
-      note: "schedulers destroy the volumes that ZooKeeper lacks; nothing was changed",
+      note: "nothing was changed; a restored scheduler destroys every volume that it does not know",
       disposition: .final)
+  }
+
+  /// Returns what would make the holder's volumes known.
+  private func remedy(for holder: VolumeComparison.Holder) -> Remedy {
+    if case .hiddenPools = holder.place {
+      return .external(.startHypervisor, "make every hypervisor and its pool available")
+    }
+    guard let node = holder.node, spec.node(node) != nil else {
+      return .edit("put those agents into the cluster file, and run \(dcosforge: "up")")
+    }
+    if holder.place == .machine, spec.node(node)?.existing != nil {
+      return .external(.fixNode, "make the agents reachable, so that they can be asked")
+    }
+    guard step.assessor.inventory.vm(of: node) != nil else {
+      return .run("up", to: "give the agents their VMs, so that they can be asked")
+    }
+    return holder.place == .machine
+      ? .run("start", to: "start the agents that are off, so that they can be asked")
+      : .run("disks", to: "see whether the kept disks can return, or be deleted")
+  }
+
+  /// Returns an error for a master whose VM is known not to run.
+  private func absence(of master: NodeSpec) -> ForgeError? {
+    guard observed.lacksRunningVM(master, of: spec) else { return nil }
+    let hasVM = step.assessor.inventory.vm(of: master.name) != nil
+    return ForgeError(
+      .unreachable, "a restore needs every master, but this one is not running",
+      on: "\(master.name)", next: [.run(hasVM ? "start" : "up", to: "bring it back first")],
+      note: "nothing was changed", disposition: .final)
   }
 
   private func refusal(of master: NodeSpec, _ own: NodeDescription) -> ForgeError? {
@@ -178,7 +254,8 @@ struct RestorePlanner {
           + (backup.release.isEmpty ? "with a different package list" : backup.release),
         .external(
           .provideFile,
-          "use a backup of the running version, or reinstall the cluster with the backup's version")
+          "use a backup of the running version, or reinstall the cluster with the backup's "
+            + "version, which erases all disks")
       )
     }
     guard !restoration.force, own.about.clusterID != backup.clusterID else { return nil }
@@ -188,20 +265,5 @@ struct RestorePlanner {
       .retry(
         "if this cluster replaces or copies that one, its apps will start here: repeat",
         with: "--force"))
-  }
-}
-
-extension Loss {
-  /// Returns the volumes as losses, because Marathon and dcos-commons schedulers destroy those that
-  /// they do not know (`OfferMatcherReconciler.scala`, `OfferProcessor.java`).
-  static func erasures(of volumes: Set<PersistentVolume>, in spec: ClusterSpec) -> [Loss] {
-    let names = Dictionary(spec.members.map { ("\($0.address)", $0.name) }) { first, _ in first }
-    return volumes.sorted {
-      ($0.agent, $0.id) < ($1.agent, $1.id)
-    }.map { volume in
-      let node = names[volume.agent]
-      let name = (volume.id + (node == nil ? " on \(volume.agent)" : "")).printable
-      return Loss(.erase, .volume(name), of: node, "persistent volume \(name)")
-    }
   }
 }

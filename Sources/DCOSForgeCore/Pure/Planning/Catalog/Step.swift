@@ -109,7 +109,11 @@ package enum StepKind: String, CaseIterable, Sendable {
   case upgradeMasters = "upgrade-masters"
   /// The unpacking of a backup, or of a surviving master's data, on a master.
   case stageBackup = "stage-backup"
-  /// The stop of a master's services, and the replacement of their data with what was unpacked.
+  /// The stop of a master's services, which lasts across reboots.
+  case stopServices = "stop-services"
+  /// A check, while no scheduler runs, that no persistent volume is lost beyond those in the plan.
+  case compareVolumes = "compare-volumes"
+  /// The replacement of a master's data with what was unpacked.
   case replaceData = "replace-data"
   /// The start of a master's services after their data was replaced.
   case resumeServices = "resume-services"
@@ -128,6 +132,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case restartClients = "restart-clients"
   /// The removal of a master's marker for an unfinished rebuild of a lost majority.
   case finishRebuild = "finish-rebuild"
+  /// The removal of a master's marker for an unfinished restore.
+  case finishRestore = "finish-restore"
   /// The registration of an agent under a new ID, if it cannot use its old one and runs no tasks.
   case resetAgent = "reset-agent"
   case upgradeAgent = "upgrade-agent"

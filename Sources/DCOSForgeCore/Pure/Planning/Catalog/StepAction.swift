@@ -63,6 +63,8 @@ package enum StepAction: Hashable, Sendable {
   case upgradeMasters(from: [DCOSVersion])
   /// With `replacesOverlay`, the overlay network's replicated log is unpacked too.
   case stageBackup(NodeName, replacesOverlay: Bool = false)
+  case stopServices(NodeName)
+  case compareVolumes(agents: [NodeName], with: RestoredData)
   case replaceData(NodeName)
   case resumeServices(NodeName)
   case repairEpoch(NodeName)
@@ -75,6 +77,7 @@ package enum StepAction: Hashable, Sendable {
   case restoreMesos
   case restartClients(NodeName)
   case finishRebuild(NodeName)
+  case finishRestore(NodeName)
   case resetAgent(NodeName)
   case upgradeAgent(NodeName, isFirstBatch: Bool)
   case markGone(NodeName, agents: [FormerAgent])
@@ -145,6 +148,8 @@ package enum StepAction: Hashable, Sendable {
     case .installMaster(let node): StepID(.installMaster, node)
     case .upgradeMasters: StepID(.upgradeMasters)
     case .stageBackup(let node, _): StepID(.stageBackup, node)
+    case .stopServices(let node): StepID(.stopServices, node)
+    case .compareVolumes: StepID(.compareVolumes)
     case .replaceData(let node): StepID(.replaceData, node)
     case .resumeServices(let node): StepID(.resumeServices, node)
     case .repairEpoch(let node): StepID(.repairEpoch, node)
@@ -156,6 +161,7 @@ package enum StepAction: Hashable, Sendable {
     case .restoreMesos: StepID(.restoreMesos)
     case .restartClients(let node): StepID(.restartClients, node)
     case .finishRebuild(let node): StepID(.finishRebuild, node)
+    case .finishRestore(let node): StepID(.finishRestore, node)
     case .resetAgent(let node): StepID(.resetAgent, node)
     case .upgradeAgent(let node, _): StepID(.upgradeAgent, node)
     case .markGone(let node, _): StepID(.markGone, node)
@@ -189,6 +195,13 @@ extension FormerAgent {
     self.init(metadata: vm.metadata, hypervisor: vm.record.hypervisor, ownsAddress: true)
     if let id, VMMetadata.isAgentID(id) { metadata.agentID = id }
   }
+}
+
+/// The data that the masters are about to get.
+package enum RestoredData: Hashable, Sendable {
+  /// A backup. With `mayCancel`, all masters still have their own data, and could run on it again.
+  case backup(mayCancel: Bool)
+  case survivors([NodeName])
 }
 
 package enum SnapshotAction: Sendable { case create, revert, delete }

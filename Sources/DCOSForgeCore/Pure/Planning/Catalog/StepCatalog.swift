@@ -105,7 +105,8 @@ package enum StepCatalog {
       losses: powerOff.union([.erase])),
     StepRow(
       .machine, .each(.nodes), stage: .machines, lane: .machines, usesPreparationSlot: true,
-      retry: .hypervisor, typicalDuration: .seconds(1), limit: \.boot, losses: powerOff,
+      retry: .hypervisor, typicalDuration: .seconds(1), limit: \.boot,
+      losses: powerOff.union([.erase]),
       requires: [
         .step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop),
         .step(.reimage),
@@ -286,11 +287,19 @@ package enum StepCatalog {
       limit: \.transfer,
       requires: [.step(.saveSurvivor), .all(.fenceMaster, of: .masters), .step(.installMaster)]),
     StepRow(
+      .stopServices, .each(.masters), stage: .masters, retry: .install,
+      typicalDuration: .seconds(10), limit: \.install, losses: [.interrupt],
+      requires: [.all(.stageBackup, of: .masters)]),
+    StepRow(
+      .compareVolumes, .once, stage: .masters, retry: .hypervisor, typicalDuration: .seconds(1),
+      limit: { $0.transfer + $0.install },
+      requires: [.all(.stageBackup, of: .masters), .all(.stopServices, of: .masters)]),
+    StepRow(
       .replaceData, .each(.masters), stage: .masters, retry: .install,
       typicalDuration: .seconds(10),
       limit: \.install,
       losses: [.erase, .interrupt],
-      requires: [.all(.stageBackup, of: .masters), .step(.reachable)]),
+      requires: [.step(.reachable), .all(.stopServices, of: .masters), .step(.compareVolumes)]),
     StepRow(
       .resumeServices, .each(.masters), stage: .masters, retry: .install,
       typicalDuration: .seconds(1),
@@ -329,7 +338,7 @@ package enum StepCatalog {
     StepRow(
       .restoreMesos, .once, stage: .quorum, retry: .install, typicalDuration: .seconds(5),
       limit: \.install,
-      requires: [.step(.quorum)]),
+      requires: [.all(.stageBackup, of: .masters), .step(.quorum)]),
     StepRow(
       .restartClients, .each(.members), stage: .agents, retry: .node, typicalDuration: .seconds(5),
       limit: \.install,
@@ -343,6 +352,14 @@ package enum StepCatalog {
       limit: \.install,
       requires: [.step(.quorum), .step(.restoreEtcdKeys), .step(.restartClients)],
       after: [.all(.restartClients, of: .agents)]),
+    StepRow(
+      .finishRestore, .each(.masters), stage: .agents, retry: .node, typicalDuration: .seconds(1),
+      limit: \.install,
+      requires: [
+        .step(.restoreEtcdKeys), .step(.restoreUsers), .step(.restoreMesos),
+        .all(.restartClients, of: .masters),
+        .some(.finishRestore, of: .masters, "finish-restore of the others (on the first master)"),
+      ], after: [.all(.restartClients, of: .agents)]),
     StepRow(
       .resetAgent, .each(.agents), stage: .agents, retry: .node, typicalDuration: .seconds(5),
       limit: \.join, losses: [.detach]),
@@ -421,7 +438,7 @@ package enum StepCatalog {
     StepRow(
       .retire, .each(.departed), stage: .agents, retry: .never, typicalDuration: .seconds(15),
       limit: { $0.quorum + LimitSpec.powerOff + $0.join * 2 },
-      losses: powerOff,
+      losses: powerOff.union([.erase]),
       requires: [.everything(but: [.layerBuilder, .preparedLayer, .health, .trial, .eraseDisks])]),
 
     StepRow(

@@ -28,9 +28,11 @@ package struct ObservedCluster: Sendable {
   /// The masters' DC/OS installations. Like ``survey``, they are read only for `restore`.
   package var descriptions: [NodeName: NodeDescription] = [:]
   package var survey = AgentSurvey()
-  /// The persistent volumes that rebuilding the masters from a surviving one would destroy, because
-  /// that master has no record of them.
-  package var volumesLostByRebuild = AgentSurvey()
+  /// The persistent volumes in the checkpoint of each agent that could be asked. They are read only
+  /// for a ``VolumeComparison``.
+  package var checkpointedVolumes: [NodeName: Set<String>] = [:]
+  /// The volumes of a ``VolumeComparison`` that each master's data has, if it could be asked.
+  package var knownVolumes: [NodeName: Set<String>] = [:]
   /// The bootstrap node's `config.yaml`, fetched only if a node recorded another configuration.
   package var generatedConfig: GenconfFiles?
   /// The Mesos leader's list of agents, fetched only for `up`.
@@ -48,7 +50,7 @@ package struct ObservedCluster: Sendable {
   package var systemVolumes: [NodeName: Result<SystemVolumes, ForgeError>] = [:]
   /// The state of the agents that will be restarted or erased.
   package var agents: [NodeName: AgentStateReport] = [:]
-  /// The Mesos leader's list of agents, fetched only to erase an agent that did not respond.
+  /// The Mesos leader's list of agents, fetched only where volumes may be lost.
   package var listedAgents: AgentsReport?
 
   package init(
@@ -73,6 +75,13 @@ package struct ObservedCluster: Sendable {
     guard !unreachable.isEmpty else { return [] }
     let seen = Set(ClusterIdentity(spec).owned(among: domains).map(\.metadata.node))
     return spec.nodes.filter { $0.existing == nil && !seen.contains($0.name) }
+  }
+
+  /// Returns whether the node's VM is known to be off or missing.
+  package func lacksRunningVM(_ node: NodeSpec, of spec: ClusterSpec) -> Bool {
+    guard node.existing == nil else { return false }
+    let vm = ClusterIdentity(spec).domain(of: node.name, among: domains)
+    return vm.map { $0.record.state != .running } ?? unreachable.isEmpty
   }
 
   package func hostError(_ summary: String, on subjects: [String]) -> ForgeError {

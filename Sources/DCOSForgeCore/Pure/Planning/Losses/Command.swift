@@ -36,7 +36,7 @@ package enum Command: String, CaseIterable, Sendable {
   ])
   private static let rebuilding = installing.union([
     .saveSurvivor, .fenceMaster, .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys,
-    .restartClients, .finishRebuild,
+    .compareVolumes, .restartClients, .finishRebuild,
   ])
   private static let upgrading: Set<StepKind> = [
     .upgradeGate, .backup, .fetchPackages, .upgradeMasters, .upgradeAgent,
@@ -61,8 +61,8 @@ package enum Command: String, CaseIterable, Sendable {
     case .restart: [.network, .pool, .restart, .health]
     case .restore:
       [
-        .stageBackup, .replaceData, .resumeServices, .quorum, .restoreEtcdKeys, .restoreUsers,
-        .restoreMesos, .restartClients, .health,
+        .stageBackup, .stopServices, .compareVolumes, .replaceData, .resumeServices, .quorum,
+        .restoreEtcdKeys, .restoreUsers, .restoreMesos, .restartClients, .finishRestore, .health,
       ]
     case .snapshot:
       [

@@ -12,6 +12,8 @@ package struct KeptDisk: Hashable, Sendable {
   package var volume: VolumeRecord
   /// The last metadata of the disk's VM.
   package var metadata: VMMetadata?
+  /// The record of the persistent volumes on the disks of that VM, if the pool has one.
+  package var volumes: KeptVolumes?
   /// The address and SSH keys in the seed image of the disk's VM. They are read only if no metadata
   /// is stored with the disk, as with dcosforge 0.1.0 and earlier.
   package var seed: SeedIdentity?

@@ -26,6 +26,8 @@ package struct Loss: Hashable, Sendable {
     case data
     /// A Mesos persistent volume, by its ID.
     case volume(String)
+    /// The persistent volumes on kept disks, where their IDs are unknown.
+    case keptVolumes
     /// The node's agent ID in Mesos.
     case agent
     case tasks
@@ -46,6 +48,7 @@ package struct Loss: Hashable, Sendable {
       case .snapshot(let name): "snapshot \(name)"
       case .data: "data"
       case .volume(let id): "volume \(id)"
+      case .keptVolumes: "volumes on kept disks"
       case .agent: "agent"
       case .tasks: "tasks"
       case .services: "services"
@@ -76,6 +79,8 @@ package struct Loss: Hashable, Sendable {
   /// The Marathon app and the size of a lost persistent volume, if Mesos reported them.
   package var app: String?
   package var size: ByteCount?
+  /// Whether the loss comes only when a disk returns, so that the run must not report it as done.
+  package var awaitsReturn = false
 
   package init(_ kind: Kind, _ object: Object, of node: NodeName?, _ detail: String) {
     key = Key(kind, object, of: node)
@@ -90,6 +95,14 @@ package struct Loss: Hashable, Sendable {
 
   package var erasedDisk: VolumeID? {
     if case .disk(let volume) = key.object, key.kind == .erase { volume } else { nil }
+  }
+}
+
+extension [Loss] {
+  /// Returns one line for each of the first `limit` losses.
+  package func listing(limit: Int) -> String {
+    let lines = prefix(limit).map { ($0.key.node.map { "\($0): " } ?? "") + $0.detail }
+    return (lines + (count > limit ? ["and \(count - limit) more"] : [])).joined(separator: "\n")
   }
 }
 

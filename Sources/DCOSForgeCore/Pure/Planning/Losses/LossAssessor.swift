@@ -69,15 +69,31 @@ struct LossAssessor {
     let disks = inventory.blueprint.identity.disks(of: vm).map {
       Loss(.erase, .disk($0.id), of: node, $0.1)
     }
-    let snapshots = inventory.snapshots[vm.record.uuid, default: []].map {
-      Loss(kind, .snapshot($0.name), of: node, "its part of snapshot \($0.label)")
-    }
     return [Loss(kind, .vm, of: node, erases ? "the VM" : "the VM from its disks, which are kept")]
       + (erases
         ? inventory.divergedDisks(of: vm).flatMap { erasure(of: $0, on: node) } + disks : [])
-      + (erases ? volumes.losses(on: vm) : []) + snapshots
+      + (erases ? volumes.losses(on: vm) : []) + snapshots(of: vm)
       + vm.record.extraDevices.map { Loss(.detach, .device($0), of: node, $0) }
       + (vm.record.state.hasLiveMemoryState ? powerOff(vm) : [])
+  }
+
+  /// Returns the VM's parts of snapshots. Even if its disks are kept, nothing brings those back.
+  private func snapshots(of vm: VM) -> [Loss] {
+    inventory.snapshots[vm.record.uuid, default: []].map {
+      Loss(.erase, .snapshot($0.name), of: vm.metadata.node, "its part of snapshot \($0.label)")
+    }
+  }
+
+  /// Returns the persistent volumes that the schedulers destroy if the node gets a VM on its kept
+  /// disks. One master that knows a volume suffices, because the newest data wins an election.
+  func losses(returning node: NodeSpec) -> [Loss] {
+    guard inventory.vm(of: node.name) == nil else { return [] }
+    let disks = inventory.keptDisksByNode[node.name, default: []].filter {
+      $0.generation == inventory.blueprint.generation(node)
+    }
+    let answers = observed.knownVolumes.values
+    return VolumeComparison(returning: disks)
+      .losses(on: "ZooKeeper", knowing: answers.isEmpty ? nil : Set(answers.joined()))
   }
 
   func erasure(of disks: [KeptDisk]) -> [Loss] {
@@ -112,9 +128,7 @@ struct LossAssessor {
       losses = [Loss(.erase, .disk(system.id), of: name, "\(system.detail): \(detail)")]
       losses += volumes.losses(ofIDs: ids, on: name)
     }
-    losses += inventory.snapshots[vm.record.uuid, default: []].map {
-      Loss(.erase, .snapshot($0.name), of: name, "its part of snapshot \($0.label)")
-    }
+    losses += snapshots(of: vm)
     losses += vm.record.extraDevices.map { Loss(.detach, .device($0), of: name, $0) }
     return losses + powerOff(vm) + [tasks(on: name)]
   }

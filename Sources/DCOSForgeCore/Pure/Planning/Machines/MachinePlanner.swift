@@ -56,6 +56,7 @@ struct MachinePlanner {
             node.role.isAgent ? detail : "the node from its data: it starts empty")
         ]
       }
+      steps[steps.count - 1].losses += step.assessor.losses(returning: node)
     }
     let isUnconfirmed =
       nodeState.vm.map {

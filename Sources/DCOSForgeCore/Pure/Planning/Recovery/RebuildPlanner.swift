@@ -9,8 +9,7 @@ struct RebuildPlanner {
   let spec: ClusterSpec
   let request: Request
   let lostMajority: LostMajority?
-  /// The persistent volumes that the rebuild loses, because the survivor has no record of them.
-  let doomed: AgentSurvey
+  let observed: ObservedCluster
   let step: StepFactory
 
   /// The lost majority, if the command recovers from it, as `repair` and a lost master's wipe do.
@@ -67,8 +66,7 @@ struct RebuildPlanner {
     }
     let stale =
       "changes that the survivor missed are lost, and schedulers destroy the persistent volumes "
-      + "that were created while it was down; those are listed only as far as it and the "
-      + "agents respond"
+      + "that were created while it was down"
     let users =
       "the IAM database starts empty, and the first login becomes administrator: afterwards, run "
       + "\(dcosforge: "restore BACKUP --only users"), or add the users again"
@@ -80,28 +78,28 @@ struct RebuildPlanner {
     let masters = nodeStates.filter { $0.node.role == .master }
     var names = loss.isCommitted ? loss.survivors : masters.map(\.node.name)
     var steps: [PlannedStep] = []
+    var volumes: [Loss] = []
     if loss.survivors.isEmpty || loss.isAbandoned {
       // An earlier rebuild has been called off, or has lost the last master with the old data.
       // Services are then resumed only on the masters that have a record of that rebuild.
       names = masters.filter { $0.facts?.rebuild != nil }.map(\.node.name)
     } else {
-      steps = (loss.isCommitted ? [] : stagingSteps(loss)) + replacementSteps(on: names, nodeStates)
+      steps = replacementSteps(on: names, nodeStates)
+      if !loss.isCommitted {
+        let comparison = VolumeComparison(spec, observed)
+        volumes = comparison.losses(onSurvivors: loss.survivors, knowing: observed.knownVolumes)
+        let staying = Set(nodeStates.filter { $0.transition == .keep }.map(\.node.name))
+        let agents = comparison.askedAgents.filter(staying.contains)
+        steps = stagingSteps(loss, asking: agents) + steps
+      }
     }
     return steps
       + names.flatMap { name in
         var resume = step(.resumeServices(name), reason: "start the services")
-        if name == names.first { resume.losses = volumeLosses }
+        if name == names.first { resume.losses = volumes }
         return [
           resume, step(.finishRebuild(name), reason: "until then, repair resumes the rebuild"),
         ]
-      }
-  }
-
-  private var volumeLosses: [Loss] {
-    Loss.erasures(of: doomed.volumes, in: spec)
-      + doomed.unknown.sorted().map {
-        Loss(
-          .erase, .data, of: $0, "any persistent volumes that the surviving master does not know")
       }
   }
 
@@ -120,11 +118,14 @@ struct RebuildPlanner {
     }
   }
 
-  private func stagingSteps(_ loss: LostMajority) -> [PlannedStep] {
+  private func stagingSteps(_ loss: LostMajority, asking agents: [NodeName]) -> [PlannedStep] {
     let save = step(
       .saveSurvivor(among: loss.survivors), reason: loss.details,
       requires: loss.survivors.map { StepID(.reachable, $0) })
-    return [save]
+    let compare = step(
+      .compareVolumes(agents: agents, with: .survivors(loss.survivors)),
+      reason: "an app may have been deployed since the plan")
+    return [save, compare]
       + loss.lost.map { step(.fenceMaster($0), reason: "an empty master must not vote") }
       + spec.nodes(.master).map { step(.stageBackup($0.name), reason: "copy the survivor's data") }
   }

@@ -122,7 +122,7 @@ package struct SnapshotCatalog {
       .refused, "the snapshot does not cover the whole cluster", on: snapshot.name,
       observed: "missing \(names)",
       next: missing.allSatisfy { spec.node($0)?.role.isAgent == true }
-        ? [.edit("remove \(names) from the cluster file; the restore then keeps their disks")]
+        ? [.edit("copy what you need from \(names), and remove them from the cluster file")]
         : [.run("snapshot list", to: "choose a snapshot that has \(names)")], disposition: .final)
   }
 }

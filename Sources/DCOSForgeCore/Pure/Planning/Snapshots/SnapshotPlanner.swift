@@ -95,7 +95,7 @@ struct SnapshotPlanner {
       revert.requires.filter { $0.kind != .pool } + starts.map(\.id).filter { $0.kind == .pool }
     revert.losses = inventory.owned.flatMap { vm -> [Loss] in
       guard let part = part(of: name, in: vm) else {
-        return assessor.removal(of: vm, erases: false).filter { $0.key.kind == .detach }
+        return assessor.removal(of: vm, erases: false).filter(\.key.kind.isPermanent)
       }
       let node = vm.metadata.node
       let snapshotFiles = Set(part.disks.map(\.fileName))
@@ -115,6 +115,10 @@ struct SnapshotPlanner {
         + later.map { Loss(.detach, .disk($0.id), of: node, "\($0.detail), which is kept") }
         + devices.map { Loss(.detach, .device($0), of: node, "\($0), if it was attached since") }
     }
+    // The snapshot's ZooKeeper data cannot be read before the masters run on it.
+    let reverted = inventory.owned.filter { part(of: name, in: $0) != nil }.map(\.metadata.node)
+    revert.losses += VolumeComparison(file, assessor.observed).excluding(machinesOf: Set(reverted))
+      .losses(on: "the snapshot", knowing: nil)
     let stops = on.map { vm in
       part(of: name, in: vm) == nil
         ? step(.stop(vm.metadata.node, mode: .forced), reason: "not in the snapshot; it retires")

@@ -4,14 +4,18 @@ import ForgeNodeProtocol
 /// ZooKeeper's data on one simulated master.
 package struct SimulatedData: Hashable, Sendable {
   package var content = "initial"
-  /// A number that each election increases. The data with the highest one wins the next election.
+  /// A number that each election increases.
   var epoch = 0
+  var transactions = 0
   /// The masters that a restore has recorded in ZooKeeper as members of CockroachDB and etcd.
   var members: [IPv4Address] = []
   /// Whether ZooKeeper's `currentEpoch` file is empty, as after an interrupted write.
   var hasTornEpoch = false
 
   var isEmpty: Bool { epoch == 0 && members.isEmpty }
+
+  /// The ID of the last transaction. The data with the highest one wins the next election.
+  var zxid: Int { epoch << 32 + transactions }
 }
 
 extension SimulatedWorld {
@@ -37,16 +41,14 @@ extension SimulatedWorld {
   }
 
   mutating func backUp(_ request: BackupRequest, on disk: String) {
-    let content = request.includesData ? machines[disk]?.data.content ?? "" : "settings"
+    let content = request.includesData ? machines[disk]?.dataOnDisk.content ?? "" : "settings"
     machines[disk]?.files[Self.backupPath] =
       request.onlyRemovesArchive ? nil : .bytes(Array(content.utf8))
     machines[disk]?.modes[Self.backupPath] = 0o600
   }
 
   mutating func beginEpoch(of leader: IPv4Address, among voters: [IPv4Address]) {
-    let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max {
-      $0.epoch < $1.epoch
-    }
+    let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max { $0.zxid < $1.zxid }
     guard var data = newest, let disk = disk(at: leader) else { return }
     data.epoch += 1
     machines[disk]?.data = data
@@ -73,7 +75,7 @@ extension SimulatedWorld {
       return Self.failed("a rebuild of the masters is unfinished")
     }
     var report = RestoreReport(kept: "")
-    if request.part == .fenceSource { report.note = "\(node.data.epoch)" }
+    if request.part == .fenceSource { report.note = "\(node.data.zxid)" }
     return Self.printed(report.text)
   }
 
@@ -81,7 +83,7 @@ extension SimulatedWorld {
     let text =
       switch repair {
       case .listUnknown(let ids):
-        SystemVolumes(ids: ids.filter { !node.data.content.contains($0) }).text
+        SystemVolumes(ids: ids.filter { !node.dataOnDisk.content.contains($0) }).text
       case .inspectEpochs:
         MaintenanceReport(detail: node.data.hasTornEpoch ? "currentEpoch" : "").text
       case .repairEpochs, .reset: MaintenanceReport(detail: "previous data kept").text
@@ -110,18 +112,18 @@ extension SimulatedWorld {
     guard var node = machines[disk] else { return }
     let part = request.part
     // In the simulation, ZooKeeper's data stands for all of a master's data stores.
-    guard request.stores.contains(.zooKeeper), request.rebuilds || node.rebuild == nil else {
-      return
-    }
+    guard request.stores.contains(.zooKeeper) || part == .begin || part == .finish,
+      request.rebuilds || node.rebuild == nil
+    else { return }
     switch part {
     case .space: return
+    case .begin: node.restoreMark = UnfinishedRestore(.staged, request.mark)
     case .stage:
       guard case .bytes(let bytes)? = node.files[RestoreRequest.archivePath] else { return }
       node.stagedData = SimulatedData(
         content: String(decoding: bytes, as: UTF8.self), members: request.masters)
     case .fenceSource: node.rebuild = .source
     case .fenceTarget: node.rebuild = .target
-    case .finish: node.rebuild = nil
     case .replace:
       if request.rebuilds {
         guard node.rebuild != nil else { return }
@@ -134,17 +136,23 @@ extension SimulatedWorld {
         node.data = staged
         faults.removeAll { [name = node.name] in $0 == .zooKeeperCorrupt(name) }
       }
-    case .resume:
+    case .resume, .cancel:
       node.isFenced = false
+      if !request.rebuilds { node.restoreMark?.phase = .resumed }
       // A real unit logs that a restore blocks it only while that lasts, so replace those lines.
       for index in journal.indices
       where journal[index].node == node.name && journal[index].text == Self.restoreFence {
         journal[index].text = "Starting"
       }
-    case .clients: node.files[RestoreRequest.archivePath] = nil
-    case .keys, .users: break
+    case .stop, .keys, .users, .clients, .finish: break
     }
-    let stops = [.replace, .fenceSource, .fenceTarget].contains(part)
+    if part == .finish || part == .cancel {
+      node.files[RestoreRequest.archivePath] = nil
+      node.stagedData = nil
+      if !request.rebuilds { node.restoreMark = nil }
+      node.rebuild = nil
+    }
+    let stops = [.stop, .replace, .fenceSource, .fenceTarget].contains(part)
     if stops {
       node.isFenced = true
       node.stopDCOS()
@@ -161,7 +169,7 @@ extension SimulatedWorld {
     if stops, DCOSVersion(release(of: node)).map({ $0 >= DCOSVersion(2, 2, 0) }) == true {
       setOutage(.failed, of: "dcos-cockroachdb-config-change.service", on: disk)
     }
-    if part == .resume, node.installedRole != nil {
+    if part == .resume || part == .cancel, node.installedRole != nil {
       machines[disk]?.dcosStarted = node.dcosStarted ?? now
       startExhibitor(disk)
     }

@@ -86,7 +86,8 @@ extension SimulatedWorld {
     let time = VirtualClock.calendarStart + now.sinceStart.wholeMilliseconds + jump + clockOffset
     return Self.printed(
       HealthReport.text(
-        cache.value(of: account) { account.text } + (drift(on: node)?.text ?? ""),
+        cache.value(of: account) { account.text } + (drift(on: node)?.text ?? "")
+          + (node.restoring?.text ?? ""),
         account.hides(HealthReport.TimeRecord.kind) ? nil : .init(began: time, ended: time)))
   }
 

@@ -11,7 +11,9 @@ extension SimulatedWorld {
     if node.installedRole == .master, ensemble.firstComplete != nil {
       about.clusterID = "simulated"
     }
-    return Self.printed(NodeDescription.text(about, installation(of: node), active(on: node)))
+    return Self.printed(
+      NodeDescription.text(
+        about, installation(of: node), active(on: node), restoring: node.restoring))
   }
 
   /// Returns the node's package names. A simulated node has no package files.

@@ -19,6 +19,11 @@ struct SimulatedMarathon: Sendable {
   var residents: [String: ResidentApp] = [:]
   /// The number of persistent volumes ever created, which makes each ID unique.
   var volumeCount = 0
+  var frameworkCount = 0
+  /// The ID of the framework that has reserved each persistent volume.
+  var frameworks: [String: String] = [:]
+  /// The volumes with content that Marathon has destroyed, because it did not know them.
+  var destroyedVolumes: [String] = []
   /// The HTTP status codes with which the next requests fail, in order.
   var errors: [Int] = []
   var fullAgents: Set<IPv4Address> = []
@@ -57,8 +62,7 @@ extension SimulatedWorld {
     for (id, app) in marathon.apps where app.run == request.run {
       marathon.apps[id]?.expires = expires
     }
-    let isRestoring =
-      master.isFenced || master.rebuild != nil || master.files[RestoreRequest.archivePath] != nil
+    let isRestoring = master.isFenced || master.rebuild != nil || master.restoreMark != nil
     let refusal = TrialReport.text(refusal: "a restore is pending")
     switch request.part {
     case .check: return isRestoring ? refusal : TrialReport.text(nil)

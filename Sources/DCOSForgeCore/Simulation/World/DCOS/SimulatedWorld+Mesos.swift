@@ -111,19 +111,22 @@ extension SimulatedWorld {
     }
   }
 
-  private func agentList(only id: String?) -> String {
+  func agentList(only id: String?) -> String {
     let own = id?.split(separator: "-").dropFirst().first.flatMap { IPv4Address($0) }
     func isAskedFor(_ agent: IPv4Address) -> Bool {
       id == nil || agent == own && agentID(agent) == id
     }
-    let entries = listed.filter(isAskedFor).map { agent in
+    // Mesos lists a silent agent until it gives up pinging it. The simulation models that only for
+    // a query by ID, where it matters.
+    let pinged = [own].compactMap(\.self).filter { !listed.contains($0) && isStillPinged($0) }
+    let entries = (listed + pinged).filter(isAskedFor).map { agent in
       let isDeactivated = ensemble.drained.contains(agent)
       let state = ensemble.draining.contains(agent) ? "DRAINING" : "DRAINED"
       let registered = Self.agentStartTime + (ensemble.disconnected.contains(agent) ? -60 : 1)
       let reserved = reservedResources(of: name(at: agent), listedAs: agentID(agent))
       return """
         {"id":"\(agentID(agent))","hostname":"\(agent)","registered_time":\(registered),\
-        "active":\(isActive(agent)),"deactivated":\(isDeactivated),\
+        "active":\(isActive(agent) && pinged.isEmpty),"deactivated":\(isDeactivated),\
         \(isDeactivated ? #""drain_info":{"state":"\#(state)"},"# : "")\
         "capabilities":[\(canDrain(agent) ? #""AGENT_DRAINING""# : "")],\
         \(marathon.usage(of: agent, reserved: reserved)),"resources":{"cpus":2,"mem":6000}}
@@ -134,6 +137,12 @@ extension SimulatedWorld {
     }
     return #"{"slaves":[\#(entries.joined(separator: ","))],"#
       + #""recovered_slaves":[\#(names.joined(separator: ","))]}"#
+  }
+
+  private func isStillPinged(_ agent: IPv4Address) -> Bool {
+    ensemble.silentSince[agent].map {
+      $0 > ensemble.mesosElected && now.since($0) < Self.pingTimeout
+    } ?? false
   }
 
   /// Returns the agents in the registry that have not yet registered with the new leader.
@@ -163,6 +172,9 @@ extension SimulatedWorld {
       return (503, "")
     }
     let agent = listed.first { agentID($0) == call.agent }
+    let isPinged = ensemble.silentSince.keys.contains {
+      agentID($0) == call.agent && isStillPinged($0)
+    }
     switch (call, agent) {
     case (.update, _): break
     case (.markGone, nil):
@@ -195,7 +207,7 @@ extension SimulatedWorld {
       ensemble.drained.remove(agent)
       if let name = name(at: agent) { change(.changed(name, "reactivated")) }
     }
-    endResidentTasks(after: call, isListed: agent != nil, on: node)
+    endResidentTasks(after: call, isListed: agent != nil || isPinged, on: node)
     return (200, "")
   }
 

@@ -18,7 +18,7 @@ extension SimulatedWorld {
     guard let node = machines[disk] else { return }
     let path = MesosRepair.archivePath
     switch repair {
-    case .inspectAgent, .listVolumes: return
+    case .inspectAgent, .listVolumes, .listCheckpointedVolumes: return
     case .saveAgent: saveAgent(node)
     case .resumeAgent:
       machines[disk]?.isFenced = false
@@ -66,6 +66,12 @@ extension SimulatedWorld {
   }
 
   func repairedMesos(_ repair: MesosRepair, _ node: SimulatedNode) -> CommandResult {
+    if repair == .listCheckpointedVolumes {
+      guard node.hasRegistered == (node.installedRole != nil) else {
+        return Self.failed("the checkpoint or DC/OS's Python is missing")
+      }
+      return Self.printed(SystemVolumes(ids: persistentVolumes(on: node.name)).text)
+    }
     if case .listVolumes = repair {
       // A simulated agent with data disks keeps its volumes on them, so its system disk has none.
       var ids = node.mountPoint(of: SimulatedNode.volumesPath) == nil ? node.residentVolumes : []

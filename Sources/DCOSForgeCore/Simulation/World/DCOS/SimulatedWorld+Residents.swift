@@ -23,6 +23,11 @@ struct ResidentApp: Hashable, Sendable {
     case released
   }
 
+  /// Returns a volume ID as Marathon makes it, with the number in place of a random UUID.
+  static func volume(of app: String, number: Int) -> String {
+    "\(app)#data#00000000-0000-4000-8000-\(100_000_000_000 + number)"
+  }
+
   var taskID: String { "\(name).\(volume.split(separator: "#").last ?? "")" }
 }
 
@@ -47,7 +52,10 @@ extension SimulatedWorld {
       ensemble.registered.contains(address), !ensemble.drained.contains(address)
     else { return false }
     marathon.volumeCount += 1
-    let volume = "\(name)#data#\(marathon.volumeCount)"
+    let volume = ResidentApp.volume(of: name, number: marathon.volumeCount)
+    registerMarathon()
+    commit { $0.add(volume) }
+    marathon.frameworks[volume] = marathonData?.framework
     marathon.residents[name] = ResidentApp(
       name: name, agentID: agentID(address), agent: agent, host: address, volume: volume)
     machines[node.disk]?.files[SimulatedNode.volumesPath + volume + "/data"] = .bytes(
@@ -89,8 +97,11 @@ extension SimulatedWorld {
 
   /// Starts the instances whose volumes are offered again, and gives released ones an empty volume.
   mutating func launchResidentApps() {
-    guard !marathon.residents.isEmpty else { return }
+    guard marathon.volumeCount > 0 else { return }
     let offering = ensemble.registered.filter { !ensemble.drained.contains($0) }
+    let released = marathon.residents.values.filter { $0.state == .released }.map(\.volume)
+    if !released.isEmpty { commit { $0.remove(released) } }
+    destroyUnknownVolumes(on: offering)
     for app in marathon.residents.values.sorted(by: { $0.name < $1.name }) {
       if app.state == .released {
         guard let agent = offering.compactMap(name).first(where: { node($0)?.isUp == true })

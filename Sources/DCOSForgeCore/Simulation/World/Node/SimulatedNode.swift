@@ -107,7 +107,10 @@ package struct SimulatedNode: Sendable {
   /// The configuration files of the node's installation.
   var genconf: [String: [UInt8]] = [:]
   package internal(set) var data = SimulatedData()
+  /// Whether ZooKeeper writes to a transaction log that has been deleted.
+  var hasDeletedLog = false
   var stagedData: SimulatedData?
+  var restoreMark: UnfinishedRestore?
   /// The ZooKeeper data that restores and repairs have set aside.
   package internal(set) var replacedData: [String] = []
   /// Whether a restore keeps ZooKeeper from starting, or a reimage keeps the Mesos agent down.
@@ -172,7 +175,23 @@ package struct SimulatedNode: Sendable {
     exhibitorStarted = nil
     exhibitorView = []
     runsZooKeeper = false
+    hasDeletedLog = false
     isSettled = false
+  }
+
+  /// What `print_restoring` prints.
+  var restoring: UnfinishedRestore? {
+    guard rebuild == nil, installedRole == .master else { return nil }
+    return isFenced ? UnfinishedRestore(.stopped, restoreMark?.mark) : restoreMark
+  }
+
+  /// The data in ZooKeeper's files. Every volume counts as newer than ZooKeeper's last snapshot.
+  var dataOnDisk: SimulatedData {
+    var files = data
+    guard hasDeletedLog else { return files }
+    files.remove(data.volumes)
+    files.transactions = data.transactions - data.volumes.count
+    return files
   }
 
   mutating func stopDCOS() {

@@ -154,6 +154,7 @@ extension SimulatedWorld {
     if node.installedRole?.isAgent == true { facts.attributes = node.attributes.files }
     if !node.hasRecord { facts.attributes?.applied = nil }
     facts.rebuild = node.rebuild
+    facts.restoring = node.restoring
     facts.isFenced = node.isFenced && node.installedRole == .master
     facts.scripts = node.scripts
     return facts

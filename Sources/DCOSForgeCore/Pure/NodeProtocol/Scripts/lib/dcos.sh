@@ -26,6 +26,20 @@ keep_file() {
     mv -f "$state_folder/$1.new" "$state_folder/$1"; } || die "cannot write to $state_folder"
 }
 
+# print_restoring: prints the record of an unfinished restore, if any. One by dcosforge 0.5.0 shows
+# only by its archive. Starts no process.
+print_restoring() {
+  local phase='' mark=''
+  [[ ! -e $state_folder/rebuild ]] || return 0
+  [[ ! -e $state_folder/restore.tar.gz ]] || phase=staged
+  { read -r phase mark <"$state_folder/restoring"; } 2>/dev/null
+  ! is_fenced || phase=stopped
+  [[ -z $phase ]] || json restoring phase "$phase" mark "${mark:0:8192}"
+}
+
+# is_fenced: whether a restore or a rebuild keeps a service from starting.
+is_fenced() { compgen -G '/etc/systemd/system/dcos-*.d/dcosforge-restore.conf' >/dev/null; }
+
 # look_at_dcos: sets dcos_state (absent, installing, installed or broken), dcos_roles (the role
 # files, separated by spaces) and dcos_detail (the evidence for the state). Changes nothing.
 #

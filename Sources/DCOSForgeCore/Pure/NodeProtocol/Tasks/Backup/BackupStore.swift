@@ -3,6 +3,9 @@ package enum BackupStore: String, CaseIterable, Codable, Sendable {
   case zooKeeper = "zookeeper"
   case users, etcd, mesos
 
+  /// Whether the data is replaced while its servers are stopped.
+  package var isReplacedOffline: Bool { self == .zooKeeper || self == .etcd }
+
   package var name: String {
     switch self {
     case .zooKeeper: "ZooKeeper"

@@ -12,11 +12,17 @@ package struct RestoreRequest: Hashable, Sendable {
     case fenceTarget = "fence_target"
     /// The check for disk space for the archive and its unpacked content.
     case space
+    /// The writing of the ``RestoreMark``.
+    case begin
     /// The phase that unpacks the archive next to the live data. In the unpacked ZooKeeper data, it
     /// closes all sessions and sets the members of CockroachDB and etcd to the current masters.
     case stage
-    /// The phase that stops ZooKeeper, etcd and their clients, keeps them stopped across reboots,
-    /// and swaps in the unpacked data by renaming.
+    /// The phase that stops ZooKeeper, etcd and their clients, and keeps them stopped across
+    /// reboots.
+    case stop
+    /// The reversal of the phases so far, which starts the services on their own data.
+    case cancel
+    /// The phase that swaps in the unpacked data by renaming.
     case replace
     /// The start of the services that the restore stopped.
     case resume
@@ -26,7 +32,7 @@ package struct RestoreRequest: Hashable, Sendable {
     case users
     /// The restart of the services, on every master and agent, that cache data from before.
     case clients
-    /// The removal of the master's ``RebuildState``, which marks a rebuild as finished.
+    /// The removal of the archive, and of the master's ``RestoreMark`` or ``RebuildState``.
     case finish
   }
 
@@ -36,6 +42,7 @@ package struct RestoreRequest: Hashable, Sendable {
   package var address: IPv4Address
   package var masters: [IPv4Address]
   package var stores = BackupStore.allCases
+  package var mark: RestoreMark?
   /// The lowest epoch from which ZooKeeper continues, which must be the same on all masters.
   package var epoch: Int64 = 0
   /// Whether to replace the IAM database even if its current content cannot be saved first.
@@ -91,7 +98,7 @@ extension NodeScript {
       switch request.part {
       case .fenceSource, .stage: PackageResources.detach_zookeeper_py
       case .keys: PackageResources.put_etcd_keys_py
-      case .space, .replace, .resume, .users, .clients, .fenceTarget, .finish: []
+      default: []
       }
     return NodeScript(
       [
@@ -105,6 +112,7 @@ extension NodeScript {
         ("with_users", flag(request.stores.contains(.users) && !request.rebuilds)),
         ("rebuilds", flag(request.rebuilds)), ("with_overlay", flag(request.replacesOverlay)),
         ("epoch", .text("\(request.epoch)")), ("force", flag(request.force)),
+        ("mark", .text(request.mark?.json ?? "")),
         ("program", .text(String(decoding: program, as: UTF8.self))),
       ],
       files: [

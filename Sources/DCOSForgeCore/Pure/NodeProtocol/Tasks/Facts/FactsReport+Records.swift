@@ -109,6 +109,7 @@ extension FactsReport {
     attributes = report.records(AttributeRecord.kind, as: AttributeRecord.self).last
     rebuild = report.records(RebuildRecord.kind, as: RebuildRecord.self).last?.state
     isFenced = !report.records(FenceRecord.kind, as: FenceRecord.self).isEmpty
+    restoring = UnfinishedRestore(report)
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
 
@@ -136,7 +137,7 @@ extension FactsReport {
       own += NodeReport.line(RebuildRecord.kind, RebuildRecord(state: state))
     }
     if facts.isFenced { own += NodeReport.line(FenceRecord.kind, FenceRecord()) }
-    own += facts.active?.text ?? ""
+    own += (facts.restoring?.text ?? "") + (facts.active?.text ?? "")
     if let record = facts.attributes { own += NodeReport.line(AttributeRecord.kind, record) }
     return own
       + NodeReport.line(Self.installation, installation)

@@ -27,6 +27,7 @@ package struct FactsReport: Hashable, Sendable {
   package var rebuild: RebuildState?
   /// Whether an unfinished restore or rebuild keeps the master's ZooKeeper from starting.
   package var isFenced = false
+  package var restoring: UnfinishedRestore?
   /// The inputs of the last successful `dcos_generate_config.sh`, as one `NAME VALUE` line each.
   package var generated: String?
   /// The SHA-256 of `dcos_install.sh`, if the bootstrap node serves the last generated files.

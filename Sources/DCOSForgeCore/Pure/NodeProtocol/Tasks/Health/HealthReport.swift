@@ -98,6 +98,7 @@ package struct HealthReport: Hashable, Sendable {
   package var zooKeeperFailure: String?
   /// Whether the master's replica of Mesos's replicated log has no entries on disk.
   package var hasEmptyReplica = false
+  package var restoring: UnfinishedRestore?
   /// The result of looking up `ready.spartan`.
   package var dns: OutcomeRecord?
   /// The results of querying the name servers that the node and DC/OS use.
@@ -247,6 +248,7 @@ package struct HealthReport: Hashable, Sendable {
     zooKeeperFailure = answer?.failure
     zooKeeper = answer?.failure == nil ? answer.map(ZooKeeperResponse.init) : nil
     hasEmptyReplica = !report.records(Record.emptyReplica.kind, as: [String: String].self).isEmpty
+    restoring = UnfinishedRestore(report)
     dns = outcome(.dns)
     nameServers = report.records(NameServerRecord.kind)
     checks = outcome(.checks)

@@ -45,6 +45,7 @@ package struct NodeDescription: Hashable, Sendable {
   package var about: Record
   package var dcos: DCOSState
   package var active: ActiveConfiguration
+  package var restoring: UnfinishedRestore?
 
   package var address: IPv4Address? { IPv4Address(ReportText.trimmed(about.address)) }
   package var release: String { active.record.release }
@@ -56,12 +57,14 @@ package struct NodeDescription: Hashable, Sendable {
     about = try report.record(Record.kind, of: action, on: node)
     dcos = try installation.state(on: node)
     active = ActiveConfiguration(report) ?? ActiveConfiguration()
+    restoring = UnfinishedRestore(report)
   }
 
   package static func text(
-    _ about: Record, _ installation: InstallationRecord, _ active: ActiveConfiguration
+    _ about: Record, _ installation: InstallationRecord, _ active: ActiveConfiguration,
+    restoring: UnfinishedRestore? = nil
   ) -> String {
     NodeReport.line("dcos", installation) + NodeReport.line(Record.kind, about) + active.text
-      + NodeReport.end
+      + (restoring?.text ?? "") + NodeReport.end
   }
 }

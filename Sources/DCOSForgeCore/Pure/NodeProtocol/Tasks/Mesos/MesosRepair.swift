@@ -14,6 +14,8 @@ package enum MesosRepair: Hashable, Sendable {
   case discardLog
   /// A read-only listing of the ``SystemVolumes``. `mounts` has the data disks' mount points.
   case listVolumes(mounts: [String])
+  /// A read-only listing of the persistent volumes that the agent offers, on all of its disks.
+  case listCheckpointedVolumes
   /// A stop of the agent that lasts across reboots, and archives its checkpoint (its ID and
   /// reservations) at ``checkpointPath``.
   case saveAgent(NodeRole)
@@ -38,6 +40,7 @@ extension NodeScript {
       case .installLog: ("install_log", master)
       case .discardLog: ("discard_log", [])
       case .listVolumes: ("list_volumes", [])
+      case .listCheckpointedVolumes: ("list_checkpointed_volumes", [])
       case .saveAgent(let role): ("save_agent", HealthComponent.mesosAgent.units(for: role))
       case .resumeAgent(let role): ("resume_agent", HealthComponent.mesosAgent.units(for: role))
       case .restoreAgent: ("restore_agent", [])
@@ -47,11 +50,13 @@ extension NodeScript {
       case .listVolumes(let mounts), .restoreAgent(let mounts): mounts
       default: []
       }
+    let program = repair == .listCheckpointedVolumes ? PackageResources.offer_disks_py : []
     return NodeScript(
       [
         ("part", .text(part)), ("unit", .text(units.first ?? "")),
         ("archive", .text(MesosRepair.archivePath)),
         ("checkpoint", .text(MesosRepair.checkpointPath)), ("mounts", .list(mounts)),
+        ("program", .text(String(decoding: program, as: UTF8.self))),
       ],
       files: [
         PackageResources.mesos_sh, PackageResources.checkpoint_sh, PackageResources.stores_sh,

@@ -26,6 +26,11 @@ package struct PersistentVolume: Hashable, Sendable {
     return parts.count == 3 ? "/" + parts[0].replacing("_", with: "/") : nil
   }
 
+  /// Returns the UUID that ends an ID of Marathon, or that is the whole ID of dcos-commons.
+  package static func uuid(in id: String) -> String? {
+    ArraySlice(id.utf8.suffix(36)).uuids.first
+  }
+
   /// Compares only the agent and the ID, so that a master's and an agent's reports of it are equal.
   package static func == (one: Self, other: Self) -> Bool {
     one.agent == other.agent && one.id == other.id

@@ -1,7 +1,7 @@
 package import ForgeModel
 import ForgeSupport
 
-/// The persistent volumes that an agent has on its system disk.
+/// The IDs of the persistent volumes that a node script lists.
 package struct SystemVolumes: Hashable, Sendable {
   private struct Record: Codable { var id: String }
 

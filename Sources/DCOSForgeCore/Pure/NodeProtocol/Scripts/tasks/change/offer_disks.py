@@ -2,6 +2,7 @@
 
 DC/OS measures free space, so a used disk would be too small for its reservations. And Mesos would
 offer a MOUNT disk with files but no reservation, then erase it with the next volume there.
+With `--volumes META`, this only prints the checkpoint's persistent volumes.
 Runs on DC/OS's Python 3.6.
 """
 
@@ -11,13 +12,15 @@ import re
 import shutil
 import struct
 import sys
+from collections.abc import Iterator
+from contextlib import suppress
 from typing import Any
 
 TOLERANCE_MIB = 100  # As in make_disk_resources.py.
 ROOT = ""
 # Field numbers in mesos.proto.
 RESOURCES = 3
-NAME, SCALAR_VALUE, DISK_SOURCE = 1, (3, 1), (7, 3)
+NAME, SCALAR_VALUE, DISK_SOURCE, PERSISTENCE_ID = 1, (3, 1), (7, 3), (7, 1, 1)
 PATH_ROOT, MOUNT_ROOT = (2, 1), (3, 1)
 
 
@@ -44,22 +47,37 @@ def fields(message: bytes, number: int, *inner: int) -> "list[bytes]":
     return found
 
 
+def messages(path: str) -> "Iterator[bytes]":
+    with suppress(FileNotFoundError), open(path, "rb") as file:
+        while file.peek(1):
+            [size] = struct.unpack("=I", file.read(4))
+            message = file.read(size)
+            if len(message) < size:
+                raise ValueError(path + " is incomplete")
+            yield message
+
+
 def disk_sizes(path: str, *inner: int) -> "dict[str, float]":
-    """MiB by directory, from a file of length-prefixed messages."""
+    """MiB by directory."""
     sizes: dict[str, float] = {}
-    try:
-        with open(path, "rb") as file:
-            while file.peek(1):
-                message = file.read(struct.unpack("=I", file.read(4))[0])
-                for resource in fields(message, *inner) if inner else [message]:
-                    if fields(resource, NAME) == [b"disk"]:
-                        source = b"".join(fields(resource, *DISK_SOURCE))
-                        root = b"".join(fields(source, *MOUNT_ROOT) + fields(source, *PATH_ROOT))
-                        [size] = struct.unpack("<d", fields(resource, *SCALAR_VALUE)[0])
-                        sizes[root.decode()] = sizes.get(root.decode(), 0) + size
-    except (FileNotFoundError, IndexError, ValueError, struct.error):
-        pass  # Mesos itself reports an incomplete checkpoint.
+    # Mesos itself reports an incomplete checkpoint.
+    with suppress(IndexError, ValueError, struct.error):
+        for message in messages(path):
+            for resource in fields(message, *inner) if inner else [message]:
+                if fields(resource, NAME) == [b"disk"]:
+                    source = b"".join(fields(resource, *DISK_SOURCE))
+                    root = b"".join(fields(source, *MOUNT_ROOT) + fields(source, *PATH_ROOT))
+                    [size] = struct.unpack("<d", fields(resource, *SCALAR_VALUE)[0])
+                    sizes[root.decode()] = sizes.get(root.decode(), 0) + size
     return sizes
+
+
+def print_volumes(meta: str) -> None:
+    """Mesos renames the target to the info once it has created the volumes (slave.cpp)."""
+    for name in ("target", "info"):
+        for resource in messages(meta + "/resources/resources." + name):
+            for volume in fields(resource, *PERSISTENCE_ID):
+                print(json.dumps({"record": "volume", "id": volume.decode()}))
 
 
 def fit(resources: Any, meta: str, mounts: "list[str]") -> None:
@@ -103,4 +121,7 @@ def main(path: str, *mounts: str) -> None:
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    if sys.argv[1] == "--volumes":
+        print_volumes(sys.argv[2])
+    else:
+        main(*sys.argv[1:])

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154,SC2317
 # Repairs what Mesos keeps on this node's disk. Parameters: part (runs the function part_PART), unit
-# (of the Mesos master or agent), archive (the path of a copy of the replicated logs).
+# (of the Mesos master or agent), archive (the path of a copy of the replicated logs), program (the
+# part's Python program).
 
 suffix=replaced-$(date -u +%Y%m%dT%H%M%SZ)
 detail=''
@@ -29,6 +30,16 @@ part_inspect_agent() {
   find_agent_work_dir
   ! runs_tasks || detail+=' tasks'
   [[ ! -s $REPLY/meta/resources/resources.info ]] || detail+=' reservations'
+}
+
+# Reads the checkpoint, because the agent itself does not start while Mesos has no leader.
+part_list_checkpointed_volumes() {
+  find_agent_work_dir
+  if [[ -d $REPLY/meta ]]; then
+    /opt/mesosphere/bin/dcos-shell python3 -c "$program" --volumes "$REPLY/meta"
+  elif [[ -e /opt/mesosphere/active ]]; then
+    die "the Mesos agent has no checkpoint in $REPLY"
+  fi
 }
 
 # Makes the agent forget its ID. Its reservations and persistent volumes are checkpointed elsewhere,

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2317
 # Inspects or repairs this master's ZooKeeper files. Parameters: part (runs the function part_PART),
-# the array volumes (the IDs of persistent volumes to look for).
+# the array volumes (the IDs of persistent volumes to look for), program (the part's Python program).
 
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
 snapshots=$zookeeper/snapshot/version-2
@@ -60,13 +60,9 @@ part_reset() {
   detail="previous data in $zookeeper/*/version-2.$suffix"
 }
 
-# Prints the volumes whose UUID is nowhere in ZooKeeper's files. Marathon's volume IDs are
-# APP#PATH#UUID, and those of dcos-commons a bare UUID; both store the UUID as plain text.
 part_list_unknown() {
-  local id found
-  found=$(grep -rahoF -f <(printf '%s\n' "${volumes[@]##*#}") \
-    "$zookeeper"/{transactions,snapshot}/version-2 | sort -u) || (($? == 1)) || return
-  for id in "${volumes[@]}"; do [[ $found == *"${id##*#}"* ]] || json volume id "$id"; done
+  printf '%s\n' "${volumes[@]}" |
+    /opt/mesosphere/bin/dcos-shell python3 -c "$program" "$zookeeper" --unknown
 }
 
 "part_$part" || exit

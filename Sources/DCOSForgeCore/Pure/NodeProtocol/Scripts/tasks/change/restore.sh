@@ -3,7 +3,7 @@
 # path here), size and unpacked (KiB), address, the array masters, with_zookeeper, with_etcd and
 # with_users (1 to restore it), epoch, force, program (the part's Python program), and rebuilds (1
 # if the archive is that of a surviving master, and the others may never have run). with_overlay is
-# 1 to restore the overlay network's log too.
+# 1 to restore the overlay network's log too. mark describes the restore, for print_restoring.
 
 content=$state_folder/restore
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
@@ -68,17 +68,26 @@ make_zookeeper_directories() {
   done
 }
 
+# While the services are stopped, the overlay network's log stays: the run that stopped them may
+# have replaced it on the other masters.
+remove_staged_data() {
+  rm -rf "$content" "$archive" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore" &&
+    { is_fenced || rm -rf "$overlay.restore"; }
+}
+
 # Reserve room for two copies: a rerun after the data is replaced must stage it again.
 part_space() {
   local copies=2
   ((rebuilds || !with_etcd)) || ! is_skipped dcos-etcd.service ||
     die 'etcd is disabled on this master; leave it out with --only'
   ((!rebuilds)) || make_zookeeper_directories || return
-  rm -rf "$content" "$archive" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore"
-  ! compgen -G '/etc/systemd/system/dcos-*.d/dcosforge-restore.conf' >/dev/null || copies=1
+  remove_staged_data
+  ! is_fenced || copies=1
   mkdir -p "$state_folder" && need_space "$state_folder" $((size + copies * unpacked)) &&
     need_space "${zookeeper%/*}" $((copies * unpacked))
 }
+
+part_begin() { mkdir -p "$state_folder" && keep_file restoring "staged $mark"; }
 
 # Puts ZooKeeper's data beside the live data, after detach_zookeeper.py has closed its sessions.
 # That always runs, because a cluster restored earlier also has the original's cluster ID.
@@ -174,8 +183,7 @@ stage_rebuild() {
   raise_epoch
 }
 
-# Puts the overlay network's log beside the live one. Without with_overlay, the copy from an
-# interrupted restore stays, because that run may have replaced the log on the other masters.
+# Puts the overlay network's log beside the live one.
 stage_overlay() {
   ((with_overlay)) || return 0
   rm -rf "$overlay.restore" || return
@@ -220,7 +228,7 @@ raise_epoch() {
   printf %s "$epoch" >"$staged/acceptedEpoch"
 }
 
-stop_services() {
+part_stop() {
   local unit
   for unit in "${fenced[@]}"; do fence "$unit" || return; done
   sync && systemctl daemon-reload || return
@@ -232,7 +240,7 @@ stop_services() {
 # replaced.
 begin_rebuild() {
   [[ $state != committed ]] || part_replace || return
-  mkdir -p "$state_folder" && keep_file rebuild "$1" && stop_services
+  mkdir -p "$state_folder" && keep_file rebuild "$1" && part_stop
 }
 
 part_fence_target() { begin_rebuild target; }
@@ -242,12 +250,18 @@ part_fence_source() {
   note=$("$shell" python3 - "$zookeeper" <<<"$program") || note=0
 }
 
-part_finish() { rm -f "$state_folder/rebuild" && sync; }
+part_finish() {
+  if ((rebuilds)); then
+    rm -f "$archive" "$state_folder/rebuild"
+  else
+    remove_staged_data && rm -f "$users" "$keys" "$state_folder/restoring"
+  fi && sync
+}
 
 part_replace() {
   local data
   ((!rebuilds)) || [[ -n $state ]] || return 0
-  stop_services || return
+  part_stop || return
   if ((rebuilds)); then
     [[ $state != target || -d $zookeeper/transactions/version-2.restore ]] ||
       die "this master has no copy of the survivor's data; wipe it with --force"
@@ -264,7 +278,7 @@ part_replace() {
   sync
 }
 
-part_resume() {
+start_services() {
   local unit
   for unit in "${fenced[@]}"; do
     fence_of "$unit"
@@ -276,9 +290,20 @@ part_resume() {
     systemctl start --no-block "${servers[@]}" ${clients[@]+"${clients[@]}"}
 }
 
+# The mark of the run that has replaced the data stays, so that all masters have the same one.
+part_resume() {
+  local begun
+  start_services || return
+  if ((!rebuilds)) && { read -r _ begun <"$state_folder/restoring"; } 2>/dev/null; then
+    keep_file restoring "resumed $begun"
+  fi
+}
+
+part_cancel() { start_services && part_finish; }
+
 part_keys() {
   if [[ ! -e $keys ]]; then
-    ((rebuilds)) || note='the backup has no v2 keys, and the current ones could not be read'
+    ((rebuilds)) || note='no v2 keys are left to load'
     return
   fi
   note=$("$shell" python3 -c "$program" "$keys" "http://$address:2379") && rm -f "$keys"
@@ -308,7 +333,6 @@ restart() {
 # 1.13 on its bootstrap then also rewrites the cluster ID. Calico's watches wait for etcd revisions
 # that are now in the future.
 part_clients() {
-  rm -f "$archive"
   if ((with_users)); then
     rm -f /run/dcos/dcos-bouncer/bouncer_private.key && restart dcos-bouncer.service || return
   fi

@@ -80,7 +80,7 @@ give_up() {
 # destroys the offered volumes that it does not know (OfferMatcherReconciler.scala).
 part_check() {
   local file kind
-  for file in "$state_folder/rebuild" "$archive" \
+  for file in "$state_folder"/{rebuild,restoring} "$archive" \
     /etc/systemd/system/dcos-*.d/dcosforge-restore.conf; do
     [[ ! -e $file ]] || refuse "a restore is pending ($file exists on a master)"
   done

@@ -23,5 +23,6 @@ json description packages "${packages:0:65536}" lacksOverlay: "$lacks_overlay" \
   hostname "$HOSTNAME" address "${address:0:64}" masters "${masters:0:4096}" \
   clusterID "${id:0:64}" claim "${claim:0:512}" docker "${docker:0:64}" \
   isEnterprise: "$enterprise" provider "$provider" hasRecord: $record
+print_restoring
 print_active || die "$config or a detect script is larger than 512 KiB"
 finish

@@ -86,6 +86,7 @@ main() {
   [[ ! -s $state_folder/rebuild ]] || json rebuild state "$(<"$state_folder/rebuild")"
   [[ ! -e /etc/systemd/system/dcos-exhibitor.service.d/dcosforge-restore.conf ]] ||
     json fence unit dcos-exhibitor.service
+  print_restoring
   [[ "$dcos_state $dcos_roles" != 'installed master' ]] || observe_master
   [[ "$dcos_state $dcos_roles" != 'installed slave'* ]] ||
     print_attributes "dcos-mesos-${dcos_roles/_/-}.service"

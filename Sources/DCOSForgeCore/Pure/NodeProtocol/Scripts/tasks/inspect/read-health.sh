@@ -249,6 +249,7 @@ json installation state "$dcos_state" roles "$dcos_roles" detail "$dcos_detail" 
 if ((zookeeper)); then
   find_master_work_dir
   ! is_empty_replica "$REPLY/replicated_log" || json empty-replica
+  print_restoring
 fi
 if [[ $dcos_state == installed ]] && ((${#targets[@]})); then
   # Report a timeout first; a later record overrides it. Probes get an extra second to disconnect.

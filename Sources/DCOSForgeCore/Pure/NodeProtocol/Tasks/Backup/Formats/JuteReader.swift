@@ -38,36 +38,44 @@ struct JuteReader {
     }
   }
 
-  /// Returns whether a ZooKeeper server could decode this transaction log record. Trailing bytes
-  /// are allowed, because later versions append fields.
-  static func isTransaction(_ record: ArraySlice<UInt8>) -> Bool {
+  /// Returns what a transaction log record writes, or nil if a ZooKeeper server could not decode
+  /// it. Trailing bytes are allowed, because later versions append fields.
+  static func writes(in record: ArraySlice<UInt8>) -> [ZnodeWrite]? {
     // The session ID, the client's counter, the zxid and the time precede the type.
     var reader = Self(record.dropFirst(28))
     let type = reader.integer()
-    let check = 13
-    let multi = 14
+    let (error, check, multi) = (-1, 13, 14)
     // A server decodes a `check` operation only as part of a `multi`.
-    guard type != check else { return false }
+    guard type != check else { return nil }
+    var writes: [ZnodeWrite] = []
+    var hasError = false
     if type == multi {
       reader.skipVector { list in
         let type = list.integer()
         var part = Self(list.buffer())
-        part.skipOperation(type)
+        part.readOperation(type, into: &writes)
         if part.hasFailed { list.hasFailed = true }
+        if type == error { hasError = true }
       }
     } else {
-      reader.skipOperation(type)
+      reader.readOperation(type, into: &writes)
     }
-    return !reader.hasFailed
+    // One error cancels all operations of a `multi` (`DataTree.processTxn`).
+    return reader.hasFailed ? nil : hasError ? [] : writes
   }
 
-  private mutating func skipOperation(_ type: Int) {
+  private mutating func readOperation(_ type: Int, into writes: inout [ZnodeWrite]) {
     switch type {
     case -11: break  // closeSession
     case -10, -1: take(4)  // createSession, error
-    case 1, 15, 19, 21: _ = (buffer(), buffer(), skipACL(), take(1))  // the kinds of create
-    case 2, 20: buffer()  // delete, deleteContainer
-    case 5, 16: _ = (buffer(), buffer(), take(4))  // setData, reconfig
+    case 1, 15, 19, 21:  // the kinds of create
+      writes.append(ZnodeWrite(path: buffer(), data: buffer()))
+      skipACL()
+      take(1)
+    case 2, 20: writes.append(ZnodeWrite(path: buffer(), data: []))  // delete, deleteContainer
+    case 5, 16:  // setData, reconfig
+      writes.append(ZnodeWrite(path: buffer(), data: buffer()))
+      take(4)
     case 7: _ = (buffer(), skipACL(), take(4))  // setACL
     case 13: _ = (buffer(), take(4))  // check
     default: hasFailed = true

@@ -68,6 +68,18 @@ package struct ZooKeeperData {
   /// ZooKeeper 3.4 may not have taken a snapshot yet.
   private var start: UInt64? { snapshots.filter(\.value.isIntact).keys.max() }
 
+  /// The UUIDs in the znodes that a server would have once it has loaded the data.
+  package var uuids: Set<String> {
+    let start = start
+    var znodes = start.flatMap { snapshots[$0] }?.tree.uuids ?? [:]
+    for (_, log) in logs.sorted(by: { $0.key < $1.key }) {
+      for (path, write) in log.lastWrites where write.zxid > start ?? 0 {
+        znodes[path] = write.uuids
+      }
+    }
+    return Set(znodes.values.joined())
+  }
+
   private var fault: String? {
     let start = start
     if start == nil, snapshots.values.contains(where: \.isSealed) { return "no other one loads" }

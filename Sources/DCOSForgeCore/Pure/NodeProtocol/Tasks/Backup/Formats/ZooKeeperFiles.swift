@@ -29,7 +29,7 @@ struct ZooKeeperSnapshot {
   private(set) var head: [UInt8] = []
   private var trailer = Trailer(length: sealLength)
   private var sum = Adler32()
-  private var tree = ZooKeeperTree()
+  private(set) var tree = ZooKeeperTree()
 
   static func isSeal(_ bytes: [UInt8]) -> Bool {
     bytes.dropFirst(8).elementsEqual([0, 0, 0, 1, UInt8(ascii: "/")])
@@ -72,6 +72,8 @@ struct ZooKeeperLog {
   private(set) var head: [UInt8] = []
   /// The ranges of consecutive zxids that cover the log's transactions.
   private(set) var runs: [ClosedRange<UInt64>] = []
+  /// The last ``ZnodeWrite`` to each znode, by the hash of its path.
+  private(set) var lastWrites: [Int: (zxid: UInt64, uuids: [String])] = [:]
   private(set) var hasChecksumMismatch = false
   private(set) var hasInvalidTransaction = false
   /// Whether nonzero bytes follow the last readable record.
@@ -113,8 +115,11 @@ struct ZooKeeperLog {
       hasChecksumMismatch = true
     } else {
       hasChecksumMismatch = false
-      if !JuteReader.isTransaction(transaction) { hasInvalidTransaction = true }
-      add(transaction.number(at: Self.zxidOffset, count: 8))
+      let zxid = transaction.number(at: Self.zxidOffset, count: 8)
+      let writes = JuteReader.writes(in: transaction)
+      if writes == nil { hasInvalidTransaction = true }
+      for write in writes ?? [] { lastWrites[write.pathHash] = (zxid, write.uuids) }
+      add(zxid)
     }
     return Self.prefixLength + length + 1
   }

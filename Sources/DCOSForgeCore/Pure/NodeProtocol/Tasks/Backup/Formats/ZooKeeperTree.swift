@@ -15,6 +15,8 @@ struct ZooKeeperTree {
   private var pending: [UInt8] = []
   private var pathHashes: Set<Int> = []
   private(set) var hasRoot = false
+  /// The UUIDs in each znode that has any, by the hash of its path.
+  private(set) var uuids: [Int: [String]] = [:]
 
   /// Whether the whole tree was read. ZooKeeper 3.6 and later follow it with a first checksum and a
   /// digest.
@@ -61,11 +63,13 @@ struct ZooKeeperTree {
   private mutating func readNode(_ reader: inout JuteReader) -> Position {
     let path = reader.buffer()
     guard !path.elementsEqual("/".utf8) else { return .end }
-    // Skip the znode's data, its ACL number and its `StatPersisted`.
-    reader.buffer()
+    let data = reader.buffer()
+    // Skip the znode's ACL number and its `StatPersisted`.
     reader.take(8 + 60)
     guard !reader.hasFailed, pathHashes.count < Self.nodeLimit else { return .nodes }
-    pathHashes.insert(path.hashValue)
+    let write = ZnodeWrite(path: path, data: data)
+    if !write.uuids.isEmpty { uuids[write.pathHash] = write.uuids }
+    pathHashes.insert(write.pathHash)
     guard let slash = path.lastIndex(of: UInt8(ascii: "/")) else {
       hasRoot = true
       return .nodes
