@@ -396,10 +396,13 @@ struct RandomOperator {
       guard acceptsErasures || remedy.erases.isEmpty else {
         throw Violation("advises an erasure", remedy.text)
       }
-      guard
-        seen.insert("\(command) \(remedy) \(open.count) \(edits.count) \(cluster.read(\.changes))")
-          .inserted
-      else { throw Violation("advice repeats without progress", remedy.text) }
+      let progress = [
+        open.count, edits.count, cluster.read(\.changes),
+        cluster.state.nodes.count(where: \.isGone),
+      ]
+      guard seen.insert("\(command) \(remedy) \(progress)").inserted else {
+        throw Violation("advice repeats without progress", remedy.text)
+      }
       log.append("  → \(remedy.text)")
       if let index = open.firstIndex(where: { $0.incident.isResolved(by: remedy) }) {
         open.remove(at: index).undo()
