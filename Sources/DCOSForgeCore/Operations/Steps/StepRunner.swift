@@ -167,7 +167,7 @@ package struct StepRunner: Sendable {
     case .time(let name): TimeStep(node: try node(name))
     case .prerequisites(let name): PrerequisitesStep(node: try node(name))
     case .ipDetect(let name): IPDetectStep(node: try node(name))
-    case .reachPeers(let name): ReachPeersStep(node: try node(name))
+    case .reachPeers(let name): ReachPeersStep(node: try node(name), uninspected: plan.uninspected)
     case .upgradeGate(let leaving, let excused): UpgradeGateStep(leaving: leaving, excused: excused)
     case .backup: BackupStep()
     case .uploadInstaller(let name): UploadInstallerStep(node: try node(name))

@@ -368,11 +368,16 @@ struct RandomOperator {
   mutating func recover(with goal: String = "up") throws {
     for entry in open where !entry.incident.kind.isAdvisedOn { entry.undo() }
     open.removeAll { !$0.incident.kind.isAdvisedOn }
-    let content = PlantedContent.inUse(in: cluster.state)
+    let start = cluster.state
     let mustKeep = !acceptsErasures && !hasBrokenAnInstallation
     try follow(goal)
     open = open.filter { !$0.incident.isEdit || !canRevert($0.incident) }
     try follow("up")
+    // A rebuild from a stale survivor loses the volumes that it has listed.
+    let destroyed = cluster.state.marathon.destroyedVolumes
+    let content = PlantedContent.inUse(in: start).filter {
+      PlantedContent.volume(of: $0, in: start).map(destroyed.contains) != true
+    }
     if mustKeep, let lost = content.subtracting(PlantedContent.inUse(in: cluster.state)).min() {
       throw Violation("recovery leaves content unused", lost)
     }

@@ -155,6 +155,11 @@ import Testing
       .expectNoViolation()
   }
 
+  /// Seeds whose sequences once left an agent drained, hid a kept disk, or blamed the network.
+  @Test(arguments: [156, 1572, 1784, 1816]) func sequenceThatOnceBrokeARuleKeepsAll(seed: Int) {
+    noSequenceOfMovesSurprisesTheOperator(seed: seed)
+  }
+
   @Test func upIsRefusedUntilAnInterruptedRestoreIsRepeated() {
     let log = Trial(moves: [.run("restore BACKUP", .killAtChange(13))]).expectNoViolation()
     #expect(log[1].hasPrefix("dcosforge up failed: dcos_gsi: a restore is unfinished"))

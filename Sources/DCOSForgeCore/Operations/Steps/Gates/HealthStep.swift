@@ -90,6 +90,10 @@ struct HealthStep: Step {
         try await context.machines.updateMetadata(of: back) {
           $0.pending.subtract(Self.endedByHealth)
         }
+        // The plan reactivates no agent that may have been marked gone.
+        for agent in back where agent.role.isAgent {
+          _ = try await ReactivateStep(agent: agent).run(context)
+        }
       } catch {
         failure = error
       }

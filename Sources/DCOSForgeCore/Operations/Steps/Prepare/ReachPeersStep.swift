@@ -6,10 +6,14 @@ import ForgeSupport
 /// A step that verifies that small and large packets reach a node's peers on other hypervisors.
 struct ReachPeersStep: Step {
   let node: NodeSpec
+  /// The agents that the run leaves alone, and so does not start.
+  let uninspected: Set<NodeName>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let placement = context.machines.placement
-    let peers = placement.peers(of: node, in: context.spec)
+    let peers = placement.peers(of: node, in: context.spec).filter {
+      !uninspected.contains($0.name)
+    }
     let next = [placement.nextAgents[node.name].flatMap(context.spec.node)].compactMap(\.self)
       .filter { !peers.contains($0) }
     let result = try await context.run(

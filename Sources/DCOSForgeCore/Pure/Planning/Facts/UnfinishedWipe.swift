@@ -95,8 +95,9 @@ package struct KeptData: Sendable {
     }
     // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced. There
     // is no metadata at all if the pool was full, or a run was killed while rewriting it.
-    let hasUnaskedDisk = older.contains {
-      $0.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil } == true
+    let hasUnaskedDisk = older.contains { disk in
+      disk.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil }
+        ?? (disk.isSystemDisk && inventory.spec.node(node)?.role.isAgent == true)
     }
     let isUnknown =
       former?.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil }
