@@ -26,10 +26,13 @@ extension Configuration {
     var options = PlatformOptions()
     options.createSession = detached
     // Given only the name, Subprocess would spawn a process for each directory before the right one.
-    let path = try? await Executable.name(name).resolveExecutablePath(in: .inherit)
-    return Configuration(
-      executable: path.map(Executable.path) ?? .name(name), arguments: Arguments(arguments),
+    return await Configuration(
+      executable: installed(name) ?? .name(name), arguments: Arguments(arguments),
       environment: environment(of: name, setting: own), platformOptions: options)
+  }
+
+  package static func installed(_ name: String) async -> Executable? {
+    try? await .path(Executable.name(name).resolveExecutablePath(in: .inherit))
   }
 
   private static func environment(of name: String, setting own: [String: String]) -> Environment {

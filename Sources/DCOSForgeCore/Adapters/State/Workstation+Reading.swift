@@ -8,9 +8,8 @@ extension Workstation {
   /// Reads the workstation's programs, routes and network interfaces, but not its clock.
   package static func current() async -> Workstation {
     var missing: Set<Program> = []
-    for program in Program.allCases {
-      let path = try? await Executable.name(program.rawValue).resolveExecutablePath(in: .inherit)
-      if path == nil { missing.insert(program) }
+    for program in Program.allCases where await Configuration.installed(program.rawValue) == nil {
+      missing.insert(program)
     }
     let table = try? String(contentsOfFile: "/proc/net/route", encoding: .utf8)
     var workstation = Workstation(missingPrograms: missing, routes: routes(in: table ?? ""))

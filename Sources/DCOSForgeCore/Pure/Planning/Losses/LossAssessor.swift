@@ -183,7 +183,8 @@ extension StepOutcome {
     let warning =
       "\(node) is not marked gone: \(reason); if its tasks stay unreachable, "
       + "run `dcos node decommission` with their agent ID, or "
-      + "`dcos marathon task stop --wipe TASK` for each that waits for a volume"
+      + "`dcos marathon task stop --wipe TASK`, which erases the task's volume, for each that "
+      + "waits for one"
     return .unchanged("not marked gone", warnings: [warning])
   }
 }
