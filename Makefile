@@ -26,7 +26,7 @@ SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck s
 	Tests/native-nodes Sources/DCOSForgeCore/Pure/NodeProtocol/Scripts 2>/dev/null)
 BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libxml2-dev libyaml-dev pkg-config
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \
-	iproute2 iptables iputils-ping openssl procps xz-utils
+	iproute2 ipset iptables iputils-ping openssl procps xz-utils
 LINT_PACKAGES = shellcheck shfmt python3 python3-venv
 PACKAGE_PACKAGES = dpkg-dev g++ libicu-dev liblzma-dev lintian python3 zlib1g-dev
 LONG_PACKAGES = default-jre-headless libzookeeper-java

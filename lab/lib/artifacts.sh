@@ -40,6 +40,7 @@ release_folder() {
   printf '%s/release-%s-%s-%s\n' "$LAB_CACHE" "$(release_variant)" "$(release_version)" \
     "$(hash_files "$LAB_SOURCE/release")"
 }
+
 # Prints the path of the lab's cluster file, or of an edited copy. The realistic release gets
 # Exhibitor's real timing. The large cluster may overcommit memory, because native nodes use only a
 # part of theirs.
@@ -48,6 +49,7 @@ release_cluster_file() {
   [ "$(release_variant)" != realistic ] ||
     edits+=(-e '/^ *kernel_arguments:/s/"$/ standin.real-timing"/')
   [ "${DCOSFORGE_LAB_SIZE:-}" != large ] || edits+=(-e '/^hypervisor:/a\  allow_overcommit: true')
+  ! is_open || edits+=(-e '/^network:/a\  allow: [10.1.1.1]')
   if ((${#edits[@]})); then
     partial=$copy.$BASHPID
     sed "${edits[@]}" "$file" >"$partial"

@@ -47,6 +47,9 @@ write_cluster_directory() {
   mv -T "$partial" "$1"
 }
 
+# Whether the lab's own address may reach every port of the nodes.
+is_open() { [ "${DCOSFORGE_LAB_OPEN:-$(cat "$LAB_STATE/open" 2>/dev/null)}" = 1 ]; }
+
 # os_release KEY: a value of os-release(5).
 os_release() { sed -n "s/^$1=//p" /etc/os-release 2>/dev/null | tr -d '"' || true; }
 

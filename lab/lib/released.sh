@@ -51,6 +51,13 @@ noted() { dcosforge exec --all -- grep -x "$1" /root/note; }
 
 nothing_lost() { not_printed '^refused|wipe|reimage|is gone|is missing'; }
 
+# Lets `up` close the nodes to all but the lab's own address, from which the scenario calls them.
+close_nodes() {
+  grep -q '^  allow:' "$own_file" || edit_cluster_file '/^network:/a\  allow: [10.1.1.1]'
+  expect 0 "up --yes closes the nodes" dcosforge up --yes
+  plan_is_empty
+}
+
 looked_at() {
   expect 0 "the cluster of $commit is healthy" dcosforge wait "${patience[@]}"
   expect 0 "status" dcosforge status "${patience[@]}"
@@ -73,5 +80,5 @@ restore_snapshot() {
   expect 0 "the nodes have the note of that time" noted released
   expect 0 "snapshot delete" dcosforge snapshot delete "$1"
   printed 'no snapshot'
-  plan_is_empty
+  close_nodes
 }

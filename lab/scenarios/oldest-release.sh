@@ -40,8 +40,7 @@ stage_power-cut() {
   mv "$work/out" "$work/plan"
   expect 0 "each of them" grep -cE '^  \+ start +VM is shut off' "$work/plan"
   printed "^${#nodes[@]}$"
-  expect 0 "up ends with a healthy cluster" dcosforge up
-  plan_is_empty
+  close_nodes
   after=$(for node in "${nodes[@]}"; do volumes "$node"; done)
   expect 1 "the nodes have their old volumes" grep -vxF "$after" <(echo "$before")
   expect 1 "and no others but metadata" \

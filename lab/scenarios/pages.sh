@@ -4,7 +4,7 @@
 # after one is its complete output, with … for any text.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=tiny version=1.11.13 start=healthy reads=docs/lifecycle.md,docs/tutorial.md
+scenario size=tiny version=1.11.13 start=healthy open=0 reads=docs/lifecycle.md,docs/tutorial.md
 
 # run_block KIND TEXT: runs a code block's TEXT. KIND is what follows its opening backticks, such as
 # "sh lab exit=10", and gives the expected exit code.

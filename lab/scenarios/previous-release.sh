@@ -3,7 +3,7 @@
 # Then keys, resolvers, attributes and the image change. Needs the Git history.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-commit=dd7beaf
+commit=02efed3a
 # shellcheck source=lab/lib/released.sh
 source "$LAB_SOURCE/lib/released.sh"
 # shellcheck source=lab/lib/imported.sh
@@ -75,7 +75,17 @@ stage_created() {
 
 stage_read() {
   looked_at
-  plan_is_empty
+}
+
+stage_closed() {
+  note_task
+  expect 0 "status" dcosforge status
+  printed 'healthy, with warnings: firewall'
+  expect 8 "up asks before it closes the nodes" dcosforge up
+  printed 'add to network.allow: \{from: 10.1.1.1, roles: \[master\], ports: \[5050, 8080\]\}'
+  close_nodes
+  expect 0 "the app has kept running" is_same_task
+  app_has_data
 }
 
 stage_backup() {

@@ -90,6 +90,7 @@ import Testing
         time: TimeSettings(servers: []), serving: Cluster.serving)),
     .authorize(key: "ssh-ed25519 x", account: "root"),
     .setKeys(account: "root", nil), .setResolvers([Samples.address("9.9.9.9")]),
+    .setFilter(Samples.filterRequest),
   ]
 
   private static let upgrade = Upgrade(
@@ -275,6 +276,9 @@ import Testing
     case .readPackages: _ = try DCOSBuild(result, on: name)
     case .inspectServed(let url): _ = try ServedInstallation(result, url: url, on: name)
     case .setKeys: _ = try KeysReport(result, on: name)
+    case .setFilter(let request):
+      _ = try FilterReport(result, on: name)
+        .connections(refusedBy: request.filter, on: request.role)
     case .setResolvers: _ = try ResolversReport(result, on: name).servers
     case .lease:
       let line = try MaintenanceReport(result, of: "keeping the lease", on: name).detail

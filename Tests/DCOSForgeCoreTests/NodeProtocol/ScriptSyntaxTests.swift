@@ -18,6 +18,7 @@ import Testing
     ),
     ("set-keys", .setKeys(account: "root", KeyEdit(own: "AAAA"))),
     ("lease", .lease(.read)), ("set-resolvers", .setResolvers([IPv4Address(rawValue: 1)])),
+    ("set-filter", .setFilter(Samples.filterRequest)),
     ("rerun-units", .rerunUnits(["a.service"])), ("step-clock", .stepClock(to: 1)),
     ("repair-zookeeper", .repairZooKeeper(.reset)),
     ("set-attributes", .setAttributes(AttributeRequest(.replace, "rack:r1", role: .agent))),

@@ -43,11 +43,11 @@ import Testing
     let plan = self.plan(Samples.empty)
     #expect(plan.refusals.isEmpty)
     #expect(plan.hasChanges)
-    // The plan has 3 shared steps, 4 on each of the 7 nodes (machine, reachable, time,
-    // prerequisites), 5 on each of the 6 masters and agents (ip-detect, fetch, preflight, stage,
-    // install), 3 more on the bootstrap node, the quorum check, 3 waits for agents to join, the
-    // health check and a trial task.
-    #expect(plan.steps.count == 70)
+    // The plan has 3 shared steps, 5 on each of the 7 nodes (machine, reachable, time,
+    // prerequisites, filter), 5 on each of the 6 masters and agents (ip-detect, fetch, preflight,
+    // stage, install), 3 more on the bootstrap node, the quorum check, 3 waits for agents to join,
+    // the health check and a trial task.
+    #expect(plan.steps.count == 77)
   }
 
   @Test func planForAHealthyClusterContainsOnlyTheHealthCheck() {
@@ -174,7 +174,7 @@ import Testing
     observed.only.domains[5].state = .shutoff
     observed.nodes[Samples.name("lxb002")] = nil
     let plan = self.plan(observed)
-    #expect(plan.steps.map(\.id.description) == ["start lxb002", "reachable lxb002", "health"])
+    #expect(plan.steps.map(\.id.description) == ["start lxb002", "reachable lxb002", "filter lxb002", "health"])
     #expect(plan.steps[0].reason == "VM is shut off")
     observed.only.domains[5].metadata?.pending = [.installation]
     #expect(step(self.plan(observed), .machine, "lxb002") != nil)

@@ -116,6 +116,11 @@ import Testing
         .standing(of: agent.address)
       states = []
       for (number, node) in zip(2...5, masters + [agent]) {
+        let filter = FilterRequest(
+          PacketFilter(Samples.spec, leaving: Set((masters + [agent]).map(\.address))), for: node,
+          ssh: SSHSpec(), closes: true)
+        _ = try FilterReport(
+          try await Cluster.run(.setFilter(filter), number, cluster), on: node.name)
         let request = HealthRequest(
           role: node.role, address: node.address)
         let reading = try HealthReport(

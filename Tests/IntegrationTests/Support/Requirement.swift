@@ -55,6 +55,7 @@ struct Requirement: SuiteTrait, TestTrait {
     root, ip, program("iptables"),
     privilege("veth interfaces", probe: "unshare --net ip link add dcf0 type veth peer name dcf1"),
   ])
+  static let ipset = program("ipset")
 
   private let probes: [Probe]
 

@@ -21,6 +21,7 @@ package struct HealthReader: Sendable {
   package var isBuiltIn = false
   /// The cluster's SSH keys, or nil within a run, which has already verified them.
   private var keys: ClusterKeys?
+  private var wantedFilter: PacketFilter?
   /// The last domain listing, which seldom changes, and the lookups derived from it.
   private let lastListing =
     Locked<(domains: [DomainRecord], errors: String, [NodeName: VMLookup])?>(nil)
@@ -43,6 +44,7 @@ package struct HealthReader: Sendable {
     self.nodeTimeout = nodeTimeout ?? spec.limits.answer
     runsChecks = false
     self.keys = keys
+    wantedFilter = spec.isClosed ? PacketFilter(spec) : nil
   }
 
   package init(
@@ -129,6 +131,8 @@ package struct HealthReader: Sendable {
         machine: vms[name]?.machine ?? .absent, reading: outcome.map(\.0),
         exchange: try? outcome.get().1)
       observation.hypervisor = vms[name]?.record?.hypervisor ?? ""
+      observation.wantedFilter = wantedFilter
+      observation.mustBeClosed = spec.isClosed
       observation.isLinkDown = vms[name]?.record?.isLinkDown ?? false
       if vms[name]?.record != nil, spec.network.mode != .bridge {
         observation.network = spec.network

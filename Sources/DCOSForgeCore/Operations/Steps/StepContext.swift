@@ -27,6 +27,7 @@ struct StepContext: Sendable {
   let postponedAgents: Locked<[VMMetadata]>
   /// The result of the final health check, once all nodes are healthy.
   let verdict: Locked<ClusterHealth?>
+  var packetFilter: PacketFilter?
 
   static let pollInterval = Duration.milliseconds(250)
 
@@ -155,6 +156,8 @@ extension NodeTask {
     case .setAttributes(let request) where request.part == .extend: [interruption]
     case .setAttributes(let request) where request.part == .replace:
       [interruption, Loss.Key(.interrupt, .tasks, of: node), Loss.Key(.detach, .agent, of: node)]
+    case .setFilter(let request) where request.closes:
+      [Loss.Key(.interrupt, .access(nil), of: node)]
     case .repairMesos(.resetAgent): [Loss.Key(.detach, .agent, of: node)]
     case .restore(let request) where [.stop, .clients, .fenceSource].contains(request.part):
       [interruption]

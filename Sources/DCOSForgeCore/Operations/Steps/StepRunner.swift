@@ -65,7 +65,8 @@ package struct StepRunner: Sendable {
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
       mesos: mesos, machines: machines, gate: gate, commit: commit, rebuild: rebuild,
-      agentGuard: agentGuard, postponedAgents: postponedAgents, verdict: verdict)
+      agentGuard: agentGuard, postponedAgents: postponedAgents, verdict: verdict,
+      packetFilter: plan.packetFilter)
     do throws(ForgeError) {
       // A wipe is committed in the `remove` step, or here if the node has no VM to remove.
       if [.layerBuilder, .preparedLayer, .machine, .markGone].contains(id.kind), let node = id.node
@@ -157,6 +158,8 @@ package struct StepRunner: Sendable {
       ReachableStep(node: try node(name), isAssumedInstalled: isAssumedInstalled)
     case .authorizedKeys(let name): AuthorizedKeysStep(node: try node(name))
     case .resolvers(let name): ResolversStep(node: try node(name))
+    case .filter(let name, let closes): FilterStep(node: try node(name), closes: closes)
+    case .updateFilters(let update), .pruneFilters(let update): UpdateFiltersStep(update: update)
     case .disks(let name): DisksStep(node: try node(name))
     case .autostart(let host): AutostartStep(hypervisor: try hypervisor(host))
     case .recordMigration(let name, let copiesOn):

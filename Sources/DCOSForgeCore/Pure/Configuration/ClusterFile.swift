@@ -37,6 +37,7 @@ extension ClusterFile {
     var gateway: IPv4Address?
     var resolvers: [IPv4Address] = []
     var domain: String?
+    var allowed: [AllowedSource]?
 
     var effectiveGateway: IPv4Address { gateway ?? cidr.address.advanced(by: 1) ?? cidr.address }
   }

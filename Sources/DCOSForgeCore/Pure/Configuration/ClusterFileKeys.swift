@@ -139,6 +139,26 @@ extension ClusterFile {
     .optional(
       "domain", \.domain, .domainName, "DNS domain of the nodes; defaults to CLUSTER.internal",
       example: "dc1.example.com"),
+    .optionalSections(
+      "allow", \.allowed, of: AllowedSource(nil), allowKeys,
+      "Addresses that may reach the nodes, which refuse all others", shorthand: "from",
+      example: .array([
+        .object([
+          "from": "192.0.2.0/24", "roles": .array(["master"]), "ports": .array([.integer(443)]),
+        ])
+      ])),
+  ]
+
+  private static let allowKeys: [Key<AllowedSource>] = [
+    .optional(
+      "from", \.source, .addressRange, "Address or range; it may also stand alone as the entry",
+      required: true, example: "192.0.2.0/24"),
+    .list(
+      "roles", \.roles, .role, "Roles that accept it; defaults to all", orOne: true,
+      example: .array(["master"])),
+    .list(
+      "ports", \.ports, .ports, "TCP and UDP ports; defaults to all", orOne: true,
+      example: .array([.integer(443), "8000-8100"])),
   ]
 
   private static let imageKeys: [Key<ImageSpec>] = [
@@ -339,20 +359,9 @@ extension ClusterFile {
   private static func dataDisks<Root>(
     _ target: any WritableKeyPath<Root, [DataDisk]?> & Sendable, _ summary: String
   ) -> Key<Root> {
-    let list = Key<[DataDisk]>.sections(
-      "data_disks", \.self, of: DataDisk(mount: "", size: .gibibytes(1)), dataDiskKeys, summary,
-      minor: true, example: .array([.object(["mount": "/var/lib/docker", "size": "100GiB"])]))
-    // An empty list of data disks differs from a missing key, because it overrides the data disks
-    // of the node's role.
-    return Key(name: list.name, isRequired: false) { node, path, decoder, root in
-      var disks: [DataDisk] = []
-      list.decode(node, path, &decoder, &disks)
-      root[keyPath: target] = disks
-    } describe: { root in
-      var description = list.describe(root[keyPath: target] ?? [])
-      if root[keyPath: target] == nil { description.value = nil }
-      return description
-    }
+    .optionalSections(
+      "data_disks", target, of: DataDisk(mount: "", size: .gibibytes(1)), dataDiskKeys, summary,
+      example: .array([.object(["mount": "/var/lib/docker", "size": "100GiB"])]))
   }
 
   private static let dataDiskKeys: [Key<DataDisk>] = [

@@ -380,6 +380,7 @@ struct ClusterRules {
       spec.network.mode = .bridge
     }
     spec.id = resolved.id
+    spec.network.allowed = network.allowed
     spec.ignoredChecks = resolved.ignoredChecks
     spec.site = resolved.site
     spec.site.proxy = resolved.proxy.url.map {

@@ -125,6 +125,46 @@ extension Key {
         example: example, children: children, isList: true)
     }
   }
+
+  /// Creates a key for a list of sections whose absence differs from an empty list. An item that is
+  /// a scalar stands for a section with only the key `shorthand`.
+  static func optionalSections<Part: Sendable>(
+    _ name: String, _ target: Target<[Part]?>, of blank: Part, _ keys: [Key<Part>],
+    _ summary: String, shorthand: String? = nil, example: JSONValue
+  ) -> Key {
+    let list = Key<[Part]>.sections(
+      name, \.self, of: blank, keys, summary, minor: true, example: example)
+    return Key(name: name, isRequired: false) { node, path, decoder, root in
+      var parts: [Part] = []
+      list.decode(shorthand.map(node.expandingScalars) ?? node, path, &decoder, &parts)
+      root[keyPath: target] = parts
+    } describe: { root in
+      var description = list.describe(root[keyPath: target] ?? [])
+      if root[keyPath: target] == nil { description.value = nil }
+      if let scalar = description.children.first(where: { $0.name == shorthand }) {
+        let item = JSONValue.array([scalar.schema, .section(description.children)])
+        description.schema = .object(["type": "array", "items": .object(["anyOf": item])])
+      }
+      return description
+    }
+  }
+}
+
+extension YAMLNode {
+  fileprivate func expandingScalars(to key: String) -> YAMLNode {
+    guard case .sequence(let items) = content else { return self }
+    var list = self
+    list.content = .sequence(
+      items.map { item in
+        guard case .scalar = item.content else { return item }
+        var name = item
+        var section = item
+        name.content = .scalar(key, .plain)
+        section.content = .mapping([YAMLPair(key: name, value: item)])
+        return section
+      })
+    return list
+  }
 }
 
 extension ScalarType {

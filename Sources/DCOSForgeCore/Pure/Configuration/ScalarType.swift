@@ -176,6 +176,36 @@ extension ScalarType where Value == IPv4Network {
   }
 }
 
+extension ScalarType where Value == IPRange {
+  static var addressRange: ScalarType {
+    ScalarType(
+      "an IP address, or a range without host bits such as 192.0.2.0/24",
+      pattern: "^[0-9A-Fa-f.:]+(/[0-9]{1,3})?$"
+    ) { IPRange($0) }.explained { text in
+      let address = text.prefix { $0 != "/" }
+      return IPRange(address) == nil
+        ? "names are not resolved" : "for this address alone, write \(address)"
+    }
+  }
+}
+
+extension ScalarType where Value == ClosedRange<Int> {
+  static var ports: ScalarType {
+    let port = ScalarType<Int>.integer(1...65535)
+    let range = JSONValue.object(["type": "string", "pattern": "^[0-9]{1,5}(-[0-9]{1,5})?$"])
+    return ScalarType(
+      name: "a port from 1 to 65535, or a range such as 8000-8100",
+      schema: .object(["anyOf": .array([port.schema, range])]),
+      read: { text throws(ScalarError) in
+        let ends = text.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
+        let first = try port.read(String(ends[0]))
+        let last = try port.read(String(ends[ends.count - 1]))
+        guard first <= last else { throw ScalarError(reason: "write the lower port first") }
+        return first...last
+      }, write: { $0.count == 1 ? .integer($0.lowerBound) : .string($0.text) })
+  }
+}
+
 extension ScalarType where Value == MACAddress {
   static var mac: ScalarType {
     ScalarType(

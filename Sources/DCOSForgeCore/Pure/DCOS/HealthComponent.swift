@@ -50,7 +50,7 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   package static func list(for role: NodeRole) -> [HealthComponent] {
     let node: [HealthComponent] = [.machine, .address, .ssh, .clock, .disk, .docker]
     return switch role {
-    case .bootstrap: node + [.installer]
+    case .bootstrap: node + [.firewall, .installer]
     case .master:
       node + [
         .firewall, .connectivity, .exhibitor, .mesosMaster, .mesosDNS, .dnsForwarder, .marathon,

@@ -86,6 +86,8 @@ package enum NodeTask: Hashable, Sendable {
   case setKeys(account: String, KeyEdit?)
   /// An immediate and permanent change of a VM's resolvers, which prints a ``ResolversReport``.
   case setResolvers([IPv4Address])
+  /// The installation or update of the packet filter, which prints a ``FilterReport``.
+  case setFilter(FilterRequest)
 }
 
 extension NodeTask {
@@ -112,6 +114,7 @@ extension NodeTask {
       Self.largeOutputLimit
     case .readPackages(let request): request.outputLimit
     case .setKeys, .setResolvers, .stagePackages, .lease, .rerunUnits: Self.smallOutputLimit
+    case .setFilter: Self.smallOutputLimit
     case .readLogs: 2 * LogRequest.byteLimit + Self.smallOutputLimit
     }
   }
@@ -168,6 +171,7 @@ extension NodeTask {
     case .ask(let question, let address): NodeScript.ask(question, address)
     case .setKeys(let account, let edit): NodeScript.setKeys(account, edit)
     case .setResolvers(let servers): NodeScript.setResolvers(servers)
+    case .setFilter(let request): request.script
     case .seal: NodeScript.seal
     case .authorize(let key, let account, let claim):
       NodeScript.authorize(key, account, claim)

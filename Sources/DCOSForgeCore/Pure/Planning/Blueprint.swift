@@ -9,6 +9,8 @@ package final class Blueprint: Sendable {
   package let replacement: Replacement
   package let generation: GenerateRequest
   package let identity: ClusterIdentity
+  /// The packet filter once no VM is left that the cluster file lacks.
+  let packetFilter: PacketFilter
   /// The settings in VM metadata that all VMs share, such as the image and the network.
   let commonParts: [MachinePart: String]
   let listedKeys: [AuthorizedKey]
@@ -22,6 +24,7 @@ package final class Blueprint: Sendable {
     self.replacement = replacement ?? Replacement(for: request)
     self.wanted = wanted
     identity = ClusterIdentity(wanted.spec)
+    packetFilter = PacketFilter(wanted.spec)
     commonParts = Self.commonParts(of: wanted)
     listedKeys = wanted.spec.ssh.authorizedKeys.compactMap(AuthorizedKey.init)
     keyLabels = listedKeys.map(\.label)
@@ -207,10 +210,12 @@ package final class Blueprint: Sendable {
   }
 
   package func factsRequest(_ node: NodeSpec) -> FactsRequest {
-    FactsRequest(
+    var request = FactsRequest(
       role: node.role, preparation: preparation(node), time: timeSettings(node),
       serving: node.role == .bootstrap ? serving(node) : nil, isExisting: node.existing != nil,
       account: node.existing == nil ? spec.ssh.user : nil)
+    request.filterDigest = packetFilter.digest
+    return request
   }
 
   package func timeSettings(_ node: NodeSpec) -> TimeSettings {

@@ -8,6 +8,7 @@ struct ConvergencePlanner {
   private let nodeStates: [NodeState]
   private let recovery: RebuildPlanner
   private let settings: SettingsPlanner
+  private let filters: FilterPlanner
   private let upgrades: UpgradePlanner
   private let machines: MachinePlanner
   private let installation: InstallPlanner
@@ -17,12 +18,14 @@ struct ConvergencePlanner {
 
   init(
     _ inventory: ClusterInventory, _ observed: ObservedCluster, _ found: [NodeState],
-    _ recovery: RebuildPlanner, _ settings: SettingsPlanner, _ step: StepFactory
+    _ recovery: RebuildPlanner, _ settings: SettingsPlanner, _ filters: FilterPlanner,
+    _ step: StepFactory
   ) {
     self.inventory = inventory
     self.observed = observed
     self.recovery = recovery
     self.settings = settings
+    self.filters = filters
     let blueprint = inventory.blueprint
     let rebuilds = recovery.rebuild != nil
     let due = UpgradeDecision(found, blueprint, observed)
@@ -100,6 +103,7 @@ struct ConvergencePlanner {
       nodesNeedingNewVM: blocking.isEmpty ? replaceable.compactMap(\.brokenVM) : [], unseen: unseen)
     plan.placement = inventory.placement
     plan.rebuildsMasters = recovery.rebuild != nil
+    plan.warnings += filters.warnings
     plan.warnings += files.warnings + recovery.warnings + restoreWarnings + plan.blockedKeysWarnings
     plan.warnings += observed.uninspected.subtracting(request.extent.uninspected(of: spec)).sorted()
       .map { "\($0) has an unfinished wipe, and is left alone; see \(dcosforge: "status")" }
@@ -136,6 +140,7 @@ struct ConvergencePlanner {
     steps.removeAll { $0.id.kind.stage > .machines && $0.id.kind != .markGone }
     // Without a Mesos leader, a drained agent stays deactivated until the next `start` or `up`.
     let starting = selected.filter { !$0.transition.createsVM || $0.reusesSystemDisk }
+    steps += filters.steps(booting: starting.filter { $0.facts == nil })
     if !inventory.hasRunningQuorum(starting: starting.map(\.node.name)) {
       steps.removeAll { $0.id.kind == .reactivate }
     }
@@ -170,6 +175,7 @@ struct ConvergencePlanner {
     steps += machines.withLayers(nodeStates, installation.packagesForLayers).flatMap {
       nodeSteps($0) + settings.steps($0)
     }
+    steps += filters.steps
     // 3. Install or upgrade DC/OS: the bootstrap node, the masters, the quorum check, the agents.
     steps += installation.installSteps + upgrades.steps + installation.scriptSteps
     // 4. Recover from the loss of a majority of masters, and replace the system disks of agents
@@ -179,6 +185,7 @@ struct ConvergencePlanner {
     steps += attributes(nodeStates).steps + restarts.rejoinSteps(nodeStates)
     steps += restarts.steps(nodeStates, after: stepsSoFar().map(\.id))
     steps += machines.removals.retirementSteps(requiring: stepsSoFar().map(\.id))
+    steps = filters.waitingForAdmission(steps + filters.pruningSteps(after: stepsSoFar()))
     // 6. Make the removal of each VM wait until its node is known to be able to rejoin the cluster,
     //    which needs a quorum.
     if recovery.rebuild == nil {

@@ -64,6 +64,8 @@ package struct Plan: Hashable, Sendable {
   package var rebuildsMasters = false
   /// The kept disks that the plan neither uses nor erases.
   package var keptDisks: [KeptDisk] = []
+  /// The packet filter during the run, or nil for an imported cluster that stays open.
+  package var packetFilter: PacketFilter?
   package var commit: Commit?
   package var replacedDisks: [NodeName: String] = [:]
   /// The generation to which `wipe --undo` sets each node back once the steps have succeeded.

@@ -12,6 +12,7 @@ package struct Planner: Sendable {
   private let nodeStates: [NodeState]
   private let recovery: RebuildPlanner
   private let settings: SettingsPlanner
+  private let filters: FilterPlanner
   let step: StepFactory
 
   package init(
@@ -52,6 +53,7 @@ package struct Planner: Sendable {
       step: step)
     settings = SettingsPlanner(
       blueprint: blueprint, owned: inventory.owned, seedKeys: observed.seedKeys, step: step)
+    filters = FilterPlanner(inventory, nodeStates, uninspected: observed.uninspected, step: step)
   }
 
   package var blueprint: Blueprint { inventory.blueprint }
@@ -68,6 +70,7 @@ package struct Planner: Sendable {
 
   package func plan() -> Plan {
     var plan = unguardedPlan
+    plan.packetFilter = filters.filter
     if let wipe { plan.commit = .wipe(wipe) }
     for nodeState in nodeStates {
       plan.replacedDisks[nodeState.node.name] = nodeState.replacedDisk(inventory)
@@ -83,11 +86,11 @@ package struct Planner: Sendable {
   private var unguardedPlan: Plan {
     let power = PowerPlanner(
       inventory: inventory, observed: observed, nodeStates: nodeStates,
-      lostMajorityRefusal: recovery.refusal, settings: settings, step: step)
+      lostMajorityRefusal: recovery.refusal, settings: settings, filters: filters, step: step)
     let erasure = DestroyPlanner(inventory: inventory, assessor: step.assessor, step: step)
     return switch blueprint.request.action {
     case .up, .wipe, .reimage, .repair(.machines):
-      ConvergencePlanner(inventory, observed, nodeStates, recovery, settings, step).plan()
+      ConvergencePlanner(inventory, observed, nodeStates, recovery, settings, filters, step).plan()
     case .undoWipe:
       UndoPlanner(review: UndoReview(inventory: inventory, observed: observed), step: step).plan()
     case .power(let action, let nodes): power.plan(action, of: nodes)
@@ -100,7 +103,8 @@ package struct Planner: Sendable {
     case .snapshot(let phase, let name):
       SnapshotPlanner(
         file: file, inventory: inventory, nodeStates: nodeStates,
-        stops: power.stopSteps(nodeStates, .graceful), settings: settings, assessor: step.assessor,
+        stops: power.stopSteps(nodeStates, .graceful), settings: settings, filters: filters,
+        assessor: step.assessor,
         step: step
       ).plan(phase, of: name)
     case .deleteDisks(let disks): erasure.plan(deleting: disks, unreachable: observed.unreachable)
@@ -114,7 +118,7 @@ package struct Planner: Sendable {
     ProblemFinder(
       inventory: inventory, nodeStates: nodeStates, recovery: recovery,
       hosts: HypervisorPlanner(inventory: inventory, step: step),
-      starts: StartPlanner(blueprint: blueprint, step: step), settings: settings
+      starts: StartPlanner(blueprint: blueprint, step: step), settings: settings, filters: filters
     ).problems(addresses: addresses)
   }
 

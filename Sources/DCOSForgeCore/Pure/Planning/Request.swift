@@ -106,7 +106,7 @@ package struct Request: Hashable, Sendable {
     switch action {
     case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _): true
     case .power, .repair(.start): !losses.isEmpty
-    case .up, .repair, .undoWipe: losses.contains(where: \.losesData)
+    case .up, .repair, .undoWipe: losses.contains(where: \.needsConsent)
     // `snapshot delete` needs no confirmation for the snapshot itself, which the operator named.
     case .snapshot: losses.contains { $0.losesData && $0.key.object == .data }
     }

@@ -49,6 +49,7 @@ extension SimulatedWorld {
     node.boots += 1
     node.booted = now
     node.isUp = true
+    node.isFilterErased = false
     node.isListening = false
     node.isClockSynchronised = false
     if node.isSealed {

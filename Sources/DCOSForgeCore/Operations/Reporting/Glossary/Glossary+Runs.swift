@@ -34,6 +34,9 @@ extension Glossary {
     pre-scripts: the operator's scripts before the prerequisites
     time: the clock is configured and synchronized
     prerequisites: the prerequisites of DC/OS
+    filter: the node refuses machines that are neither nodes nor in `network.allow`
+    update-filters: the packet filters of the running nodes match the cluster file
+    prune-filters: the running nodes refuse the addresses of the VMs that the run has removed
     ip-detect: ip-detect prints the node's address
     reach-peers: the node reaches the others across hypervisors
     upgrade-gate: the cluster is healthy enough to be upgraded
@@ -105,7 +108,7 @@ extension Glossary {
     clock: the clock, by itself and against the other nodes'
     disk: free space on the file systems that DC/OS writes to
     docker: the Docker daemon
-    firewall: rules and links that drop packets between nodes
+    firewall: the packet filter, and rules and links that drop packets between nodes
     connectivity: the TCP ports that DC/OS needs from this node to others; see path-blocked
     exhibitor: Exhibitor with the ZooKeeper that it keeps
     mesos-master: the Mesos master
@@ -129,6 +132,7 @@ extension Glossary {
     machine-stopped: the VM exists and is not running
     machine-missing: the VM does not exist
     machine-changed: the VM differs from the cluster file
+    packet-filter: a node's packet filter is not in force, or differs from the cluster file
     wipe-unfinished: a confirmed wipe was interrupted
     volume-missing: one of the VM's disks is not in its pool
     half-installed: DC/OS is partly installed, or installed for another role

@@ -40,6 +40,11 @@ package struct ImportText: Sendable {
         : [first.summary, first.advice].filter { !$0.isEmpty }.joined(separator: ": ")
       warnings.append("\(cluster.unreachable.count.of("node")) could not be inspected; \(advice)")
     }
+    if !spec.isClosed {
+      warnings.append(
+        "the cluster is open to every machine on its network, unless you filter that yourself; to "
+          + "close it, set network.allow and run \(dcosforge: "up")")
+    }
     return warnings
   }
 }

@@ -44,8 +44,17 @@ package struct RunSummary: Sendable {
     let blamed = Dictionary(grouping: records[nil, default: []]) {
       $0.failure.flatMap(spec.node(blamedBy:))
     }
+    var filterUpdates: [NodeName: [StepRecord]] = [:]
+    for record in records[nil, default: []] {
+      switch (record.step.action, record.outcome) {
+      case (.updateFilters(let update), .changed), (.pruneFilters(let update), .changed):
+        for node in update.selected { filterUpdates[node, default: []].append(record) }
+      default: break
+      }
+    }
     for node in spec.nodes where !report.plan.uninspected.contains(node.name) {
       var own = records[node.name, default: []] + blamed[node.name, default: []]
+      own += filterUpdates[node.name, default: []]
       if node.role == .master, own.contains(where: { $0.step.id.kind == .fetchPackages }) {
         own += masterUpgrades
       }

@@ -46,6 +46,7 @@ struct RestartStep: Step {
     if appliesChanges, context.blueprint.isDue(.resolvers, in: vm.metadata) {
       outcomes.append(try await ResolversStep(node: node).run(context))
     }
+    outcomes.append(try await FilterStep(node: node).run(context))
     outcomes.append(try await DisksStep(node: node).run(context))
 
     if isMember, case .broken(let why)? = try? await context.facts(of: node).dcos {

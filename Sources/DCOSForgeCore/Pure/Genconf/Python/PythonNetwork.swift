@@ -86,43 +86,8 @@ package enum PythonNetwork: Hashable {
     return bits
   }
 
-  private static func v6(_ text: String) -> UInt128? { groups(text, v4: v4) }
+  private static func v6(_ text: String) -> UInt128? { IPRange.v6Bits(text, v4: v4) }
 
   /// Returns whether `inet_pton(AF_INET6)` would accept the text.
-  static func isV6Address(_ text: String) -> Bool {
-    groups(text, v4: { IPv4Address($0)?.rawValue }) != nil
-  }
-
-  private static func groups(_ text: String, v4: (String) -> UInt32?) -> UInt128? {
-    var parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
-    guard parts.count >= 3 else { return nil }
-    if let last = parts.last, last.contains(".") {
-      guard let bits = v4(last) else { return nil }
-      parts.removeLast()
-      parts += [String(bits >> 16, radix: 16), String(bits & 0xFFFF, radix: 16)]
-    }
-    if parts.first == "" {
-      guard parts[1].isEmpty else { return nil }
-      parts.removeFirst()
-    }
-    if parts.last == "" {
-      guard parts[parts.count - 2].isEmpty else { return nil }
-      parts.removeLast()
-    }
-    let gaps = parts.indices.filter { parts[$0].isEmpty }
-    guard gaps.count <= 1 else { return nil }
-    if let gap = gaps.first {
-      guard parts.count <= 8 else { return nil }
-      parts.replaceSubrange(gap...gap, with: Array(repeating: "0", count: 9 - parts.count))
-    }
-    guard parts.count == 8 else { return nil }
-    var bits: UInt128 = 0
-    for part in parts {
-      guard (1...4).contains(part.utf8.count), let group = UInt16(part, radix: 16),
-        part.utf8.allSatisfy({ $0 != UInt8(ascii: "+") && $0 != UInt8(ascii: "-") })
-      else { return nil }
-      bits = bits << 16 | UInt128(group)
-    }
-    return bits
-  }
+  static func isV6Address(_ text: String) -> Bool { IPRange.v6Bits(text) != nil }
 }

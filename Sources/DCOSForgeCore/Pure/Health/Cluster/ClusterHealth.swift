@@ -177,14 +177,15 @@ extension ClusterHealth {
     return "\(verdict.rawValue): \(firstCause): \(component.evidence)"
   }
 
-  /// The warnings to mention in the summary. They concern the hypervisor or the clocks, or predict
-  /// that tasks, a failover or an installation would fail.
+  /// The warnings to mention in the summary. They concern the hypervisor, the clocks or the
+  /// packet filter, or predict that tasks, a failover or an installation would fail.
   package var risks: [ComponentHealth] {
     nodes.flatMap { node in
       node.components.filter {
         $0.state == .warn
-          && [.machine, .clock, .connectivity, .frameworks, .taskLaunch, .installer]
-            .contains($0.component)
+          && ([.machine, .clock, .connectivity, .frameworks, .taskLaunch, .installer]
+            .contains($0.component) || $0.codes.contains(.nodeOpen)
+            || $0.codes.contains(.filterOutdated))
       }
     }
   }

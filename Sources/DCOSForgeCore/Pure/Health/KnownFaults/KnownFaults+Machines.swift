@@ -380,6 +380,25 @@ extension KnownFaults {
       ],
       source: "DC/OS system requirements"),
     KnownFault(
+      "node-open", "a node accepts connections from any machine",
+      cause:
+        "the cluster is imported or was built without packet filters, or `network.allow` lists "
+        + "every address; whoever reaches a master can run programs as root on the agents",
+      fix:
+        "list the machines that need access in `network.allow` (an imported cluster needs the key "
+        + "even if it is `[]`), and run \(dcosforge: "up"), which names those that are connected",
+      command: .dcosforge("plan"), source: "DC/OS ports"),
+    KnownFault(
+      "filter-unloaded", "a node's packet filter is not in force",
+      cause: "another firewall or a script has replaced its rules, or its unit was disabled",
+      fix: "load it again, and stop whatever has erased it",
+      command: .onNode("iptables -t mangle -S"), next: [.repair], source: "firewalld and iptables"),
+    KnownFault(
+      "filter-outdated", "a node's packet filter differs from the cluster file",
+      cause: "`nodes` or `network.allow` has changed since the node's filter was loaded",
+      fix: "\(dcosforge: "up") applies the change", command: .dcosforge("plan"),
+      next: [.run("up")], source: "dcosforge"),
+    KnownFault(
       "packet-loss", "an iptables rule drops a percentage of packets",
       cause:
         "the rule is left over from a packet loss test; connections stay open but stall, and "

@@ -49,6 +49,9 @@ package struct NodeObservation: Sendable {
   package var hostFault: HostFault?
   /// The libvirt network that dcosforge created for the node, or nil if it uses the host's bridge.
   package var network: NetworkSpec?
+  /// The filter that the cluster file asks for, or nil within a run, which may know only some nodes.
+  package var wantedFilter: PacketFilter?
+  package var mustBeClosed = true
   package var reading: Result<HealthReport, ForgeError>
   package var exchange: Exchange?
   /// The addresses that the other nodes and the hypervisor associate with this machine. The

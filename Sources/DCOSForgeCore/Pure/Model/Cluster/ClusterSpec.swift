@@ -178,6 +178,8 @@ package struct NetworkSpec: Hashable, Sendable {
   package var resolvers: [IPv4Address]
   /// The nodes' DNS domain in lowercase, or nil for the cluster's default.
   package var domain: String?
+  /// The sources that may reach the nodes although they are none, or nil if the key is not set.
+  package var allowed: [AllowedSource]?
 
   /// The name servers that must respond. In bridge mode, the gateway is not assumed to serve DNS.
   package var nameServers: [IPv4Address] {

@@ -73,6 +73,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case recordMigration = "record-migration"
   /// The immediate correction of a clock that has fallen behind or jumped.
   case stepClock = "step-clock"
+  /// The update of the packet filters on the nodes that already run, before a new node needs them.
+  case updateFilters = "update-filters"
   /// The reactivation of an agent that an interrupted restart left drained.
   case reactivate
   /// The operator's scripts that are due before the prerequisites.
@@ -80,6 +82,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   /// The setup of the time service, and a wait until the clock is synchronized.
   case time
   case prerequisites
+  /// The installation or update of a node's packet filter.
+  case filter
   /// A check that ip-detect prints the node's address.
   case ipDetect = "ip-detect"
   /// A check that the node can reach the nodes on other hypervisors.
@@ -154,6 +158,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case restart
   /// The draining and undefining of an agent that left the cluster file. Its disks are kept.
   case retire
+  /// The removal of the addresses of VMs that the run has removed from the other nodes' filters.
+  case pruneFilters = "prune-filters"
   case health
   /// A check that a task can run on each new agent.
   case trial

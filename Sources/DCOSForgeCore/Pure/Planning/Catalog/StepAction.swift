@@ -38,10 +38,12 @@ package enum StepAction: Hashable, Sendable {
   /// `copiesOn` names the hypervisors that have leftover copies of the VM's disks.
   case recordMigration(NodeName, copiesOn: [String])
   case stepClock(NodeName)
+  case updateFilters(FilterUpdate)
   case reactivate(NodeName)
   case preScripts(NodeName)
   case time(NodeName)
   case prerequisites(NodeName)
+  case filter(NodeName, closes: Bool)
   case ipDetect(NodeName)
   case reachPeers(NodeName)
   /// The health check before an upgrade. It tolerates the `leaving` agents, which have left the
@@ -90,6 +92,7 @@ package enum StepAction: Hashable, Sendable {
   case rejoin(NodeName)
   case restart(NodeName, mode: StopMode, appliesChanges: Bool)
   case retire(NodeName)
+  case pruneFilters(FilterUpdate)
   case health(excluded: Set<NodeName>)
   /// After a slow trial, the health of all nodes except `excluded` is checked again.
   case trial(agents: [NodeName], excluded: Set<NodeName>)
@@ -128,10 +131,12 @@ package enum StepAction: Hashable, Sendable {
     case .autostart(let host): StepID(.autostart, on: host)
     case .recordMigration(let node, _): StepID(.recordMigration, node)
     case .stepClock(let node): StepID(.stepClock, node)
+    case .updateFilters: StepID(.updateFilters)
     case .reactivate(let node): StepID(.reactivate, node)
     case .preScripts(let node): StepID(.preScripts, node)
     case .time(let node): StepID(.time, node)
     case .prerequisites(let node): StepID(.prerequisites, node)
+    case .filter(let node, _): StepID(.filter, node)
     case .ipDetect(let node): StepID(.ipDetect, node)
     case .reachPeers(let node): StepID(.reachPeers, node)
     case .upgradeGate: StepID(.upgradeGate)
@@ -173,12 +178,22 @@ package enum StepAction: Hashable, Sendable {
     case .rejoin(let node): StepID(.rejoin, node)
     case .restart(let node, _, _): StepID(.restart, node)
     case .retire(let node): StepID(.retire, node)
+    case .pruneFilters: StepID(.pruneFilters)
     case .health: StepID(.health)
     case .trial: StepID(.trial)
     case .eraseDisks: StepID(.eraseDisks)
     case .unplanned(let id): id
     }
   }
+}
+
+/// A change of the packet filter on many nodes.
+package struct FilterUpdate: Hashable, Sendable {
+  package let filter: PacketFilter
+  /// The nodes outside the run's selection. One that does not respond only causes a warning.
+  package let unselected: [NodeName]
+  /// The nodes that are updated after those, so that a killed run leaves its successor a trace.
+  package let selected: [NodeName]
 }
 
 /// An agent whose disks the run erases.

@@ -12,6 +12,12 @@ package enum StepCatalog {
     .some(.remove, of: .agents, "the agents' removal"), .some(.markGone, of: .agents, "mark-gone"),
   ]
 
+  /// The steps that let a new node's packets reach the masters and the bootstrap node.
+  private static let admitted: [StepRow.Wait] = [
+    .step(.updateFilters),
+    .some(.filter, of: .nodes, "filter of the masters and the bootstrap node that stay"),
+  ]
+
   /// One row for each kind of step, in the order of ``StepKind``.
   package static let rows: [StepRow] = [
     // The timeout covers five attempts. In each, logging in, reading a host key and writing a user
@@ -77,7 +83,8 @@ package enum StepCatalog {
         .step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.layerBuilder),
         .some(.serve, of: .bootstrap, "serve (if it stages packages)"),
       ],
-      after: [.some(.preparedLayer, of: .nodes, "the same layer on the previous hypervisor")]),
+      after: [.some(.preparedLayer, of: .nodes, "the same layer on the previous hypervisor")]
+        + admitted),
     StepRow(
       .stop, .each(.nodes), stage: .machines, retry: .hypervisor, typicalDuration: .seconds(10),
       limit: { _ in LimitSpec.powerOff + .seconds(60) }, losses: powerOff,
@@ -148,10 +155,13 @@ package enum StepCatalog {
       requires: [.step(.reachable)],
       after: [.some(.stepClock, of: .bootstrap, "step-clock of the bootstrap node")]),
     StepRow(
+      .updateFilters, .once, stage: .machines, retry: .node, typicalDuration: .seconds(1),
+      limit: \.boot),
+    StepRow(
       .reactivate, .each(.agents), stage: .machines, retry: .hypervisor,
       typicalDuration: .seconds(10),
       limit: { $0.quorum + $0.join }, requires: [.step(.reachable), .step(.disks)],
-      after: [.all(.reachable, of: .masters), .all(.resumeServices, of: .masters)]),
+      after: [.all(.reachable, of: .masters), .all(.resumeServices, of: .masters)] + admitted),
     StepRow(
       .preScripts, .each(.nodes), stage: .prerequisites, retry: .node,
       typicalDuration: .seconds(15),
@@ -167,7 +177,7 @@ package enum StepCatalog {
       limit: \.timeSync,
       requires: [.step(.reachable), .step(.resolvers), .step(.preScripts)],
       after: [.some(.time, of: .bootstrap, "time of the bootstrap node (if it is the time server)")]
-    ),
+        + admitted),
     StepRow(
       .prerequisites, .each(.nodes), stage: .prerequisites, usesPreparationSlot: true, retry: .node,
       typicalDuration: .seconds(80),
@@ -176,6 +186,11 @@ package enum StepCatalog {
         .step(.reachable), .step(.resolvers), .step(.disks), .step(.preScripts),
         .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
       ]),
+    // Stopping firewalld, which is a prerequisite, erases all rules.
+    StepRow(
+      .filter, .each(.nodes), stage: .prerequisites, retry: .node, typicalDuration: .seconds(1),
+      limit: \.boot, losses: [.interrupt], requires: [.step(.reachable), .step(.prerequisites)],
+      after: [.step(.updateFilters)]),
     StepRow(
       .ipDetect, .each(.members), stage: .prerequisites, retry: .node, typicalDuration: .seconds(1),
       limit: \.preflight,
@@ -197,7 +212,7 @@ package enum StepCatalog {
       after: [
         .all(.reachable, of: .nodes), .all(.preScripts, of: .nodes), .all(.time, of: .nodes),
         .all(.prerequisites, of: .nodes), .all(.reactivate, of: .agents),
-        .all(.resolvers, of: .nodes),
+        .all(.resolvers, of: .nodes), .all(.filter, of: .nodes),
       ]),
     StepRow(
       .backup, .once, stage: .bootstrap, retry: .node, typicalDuration: .seconds(50),
@@ -224,7 +239,7 @@ package enum StepCatalog {
     StepRow(
       .serve, .each(.bootstrap), stage: .bootstrap, usesPreparationSlot: true, retry: .node,
       typicalDuration: .seconds(5), limit: \.generate,
-      requires: [.step(.reachable), .step(.prerequisites), .step(.generate)],
+      requires: [.step(.reachable), .step(.prerequisites), .step(.filter), .step(.generate)],
       output: .installerChecksum),
     StepRow(
       .verifyServed, .once, stage: .bootstrap, retry: .node, typicalDuration: .seconds(1),
@@ -236,7 +251,7 @@ package enum StepCatalog {
       requires: [
         .step(.reachable), .step(.prerequisites), .all(.serve, of: .bootstrap),
         .step(.verifyServed),
-      ]),
+      ] + admitted),
 
     StepRow(
       .preflight, .each(.members), stage: .preflight, retry: .node, typicalDuration: .seconds(5),
@@ -244,6 +259,7 @@ package enum StepCatalog {
       changes: false,
       requires: [
         .step(.fetch), .step(.prerequisites), .step(.time), .step(.ipDetect), .step(.reachPeers),
+        .step(.filter),
       ], input: .installerChecksum),
 
     // The command that unpacks the packages in advance times out before the step does, and the node
@@ -432,13 +448,23 @@ package enum StepCatalog {
       .restart, .each(.nodes), stage: .agents, retry: .hypervisor, typicalDuration: .seconds(80),
       limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 }, losses: powerOff,
       requires: [
-        .everything(but: [.layerBuilder, .preparedLayer, .retire, .health, .trial, .eraseDisks]),
+        .everything(but: [
+          .layerBuilder, .preparedLayer, .retire, .pruneFilters, .health, .trial, .eraseDisks,
+        ]),
         .some(.restart, of: .nodes, "restart of the previous master or batch of agents"),
       ]),
     StepRow(
       .retire, .each(.departed), stage: .agents, retry: .never, typicalDuration: .seconds(15),
       limit: { $0.quorum + LimitSpec.powerOff + $0.join * 2 },
       losses: powerOff.union([.erase]),
+      requires: [
+        .everything(but: [
+          .layerBuilder, .preparedLayer, .pruneFilters, .health, .trial, .eraseDisks,
+        ])
+      ]),
+    StepRow(
+      .pruneFilters, .once, stage: .agents, retry: .node, typicalDuration: .seconds(1),
+      limit: \.boot,
       requires: [.everything(but: [.layerBuilder, .preparedLayer, .health, .trial, .eraseDisks])]),
 
     StepRow(

@@ -26,13 +26,13 @@ package enum Command: String, CaseIterable, Sendable {
 
   private static let starting: Set<StepKind> = [
     .network, .pool, .start, .reachable, .disks, .stepClock, .reactivate, .quorum, .health,
-    .authorizedKeys,
+    .authorizedKeys, .filter,
   ]
   private static let installing = starting.union([
     .baseImage, .drain, .quorumGuard, .remove, .preparedLayer, .machine, .autostart, .preScripts,
     .time, .prerequisites, .ipDetect, .reachPeers, .generate, .serve, .verifyServed, .fetch,
     .preflight, .installMaster, .installAgent, .join, .postScripts, .reimage, .recoverAgent,
-    .resolvers, .layerBuilder, .uploadInstaller, .stagePackages,
+    .resolvers, .layerBuilder, .uploadInstaller, .stagePackages, .updateFilters, .pruneFilters,
   ])
   private static let rebuilding = installing.union([
     .saveSurvivor, .fenceMaster, .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys,
@@ -67,7 +67,7 @@ package enum Command: String, CaseIterable, Sendable {
     case .snapshot:
       [
         .network, .pool, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot, .start,
-        .reachable, .authorizedKeys,
+        .reachable, .authorizedKeys, .filter,
       ]
     case .disks: [.deleteDisks]
     case .destroy: [.destroy]

@@ -32,6 +32,8 @@ package struct Loss: Hashable, Sendable {
     case agent
     case tasks
     case services
+    /// The access of machines that are not nodes, or of the one with this address.
+    case access(IPRange?)
     /// The changes that were made to the node's DC/OS outside dcosforge.
     case drift
     /// The ability to undo a wipe, which is lost if the old disks go before the new VM exists.
@@ -52,6 +54,7 @@ package struct Loss: Hashable, Sendable {
       case .agent: "agent"
       case .tasks: "tasks"
       case .services: "services"
+      case .access(let source): "access" + (source.map { " \($0)" } ?? "")
       case .drift: "drift"
       case .undo: "undo"
       case .shared(let name, _): name
@@ -87,7 +90,11 @@ package struct Loss: Hashable, Sendable {
     self.detail = detail
   }
 
-  /// Whether a workload loses access to its data. No run causes that without confirmation.
+  /// Whether a workload loses access to its data, or clients to the cluster. No run causes that
+  /// without confirmation.
+  package var needsConsent: Bool { if case .access = key.object { true } else { losesData } }
+
+  /// Whether a workload loses access to its data.
   package var losesData: Bool {
     let detachesData = key.kind == .detach && key.object == .data
     return key.kind == .erase || key.kind == .markGone || detachesData
@@ -112,7 +119,7 @@ package struct Consent: Sendable {
   package enum Scope: Sendable {
     /// No further loss, because an operator at a terminal agreed to exactly what was shown.
     case nothingElse
-    /// Anything but a workload's access to its data, because no operator can be prompted.
+    /// Anything that needs no consent, because no operator can be prompted.
     case allButData
     /// Anything but an erasure, because the command was given `--yes`.
     case allButErasures
@@ -132,7 +139,7 @@ package struct Consent: Sendable {
     unseen(among: losses).allSatisfy { loss in
       switch scope {
       case .nothingElse: false
-      case .allButData: !loss.losesData
+      case .allButData: !loss.needsConsent
       case .allButErasures: loss.key.kind != .erase
       }
     }

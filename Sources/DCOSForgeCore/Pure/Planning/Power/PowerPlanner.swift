@@ -7,6 +7,7 @@ struct PowerPlanner {
   let nodeStates: [NodeState]
   let lostMajorityRefusal: ForgeError?
   let settings: SettingsPlanner
+  let filters: FilterPlanner
   let step: StepFactory
   private var blueprint: Blueprint { inventory.blueprint }
   private var spec: ClusterSpec { inventory.spec }
@@ -40,6 +41,7 @@ struct PowerPlanner {
     var steps = infrastructureSteps(selected)
     if action == .start {
       steps += selected.flatMap(starts.steps) + selected.flatMap(settings.steps)
+      steps += filters.steps(booting: selected.filter { $0.transition != .keep })
       // Without a Mesos leader, a drained agent stays deactivated until the masters are started.
       if !inventory.hasRunningQuorum(starting: names) {
         steps.removeAll { $0.id.kind == .reactivate }
@@ -78,7 +80,7 @@ struct PowerPlanner {
     // Agents are not reactivated here, because that needs a Mesos leader.
     let steps =
       stopped.flatMap(starts.steps).filter { $0.id.kind != .reactivate }
-      + stopped.flatMap(settings.steps)
+      + stopped.flatMap(settings.steps) + filters.steps(booting: stopped)
     return powerPlan(
       infrastructureSteps(stopped) + steps, of: Set(stopped.map(\.node.name)),
       refusals: hostChecks.refusals(starting: stopped))

@@ -26,6 +26,7 @@ package struct Problem: Hashable, Sendable {
     /// A VM that runs with an address other than the one in the cluster file.
     case addressElsewhere = "address-elsewhere"
     case machineChanged = "machine-changed"
+    case packetFilter = "packet-filter"
     /// A libvirt object that is not the cluster's, but has a name or UUID that the cluster needs.
     case foreignObject = "foreign-object"
     /// A network that is stopped or missing, lacks a static host entry, or has detached VMs.

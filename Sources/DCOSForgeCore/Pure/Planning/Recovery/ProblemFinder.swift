@@ -8,6 +8,7 @@ struct ProblemFinder {
   let hosts: HypervisorPlanner
   let starts: StartPlanner
   let settings: SettingsPlanner
+  let filters: FilterPlanner
   private var absence: AbsenceRefusals { AbsenceRefusals(inventory: inventory) }
 
   /// Returns the cluster's problems, or none if no part of the cluster exists. `addresses` are
@@ -142,6 +143,9 @@ struct ProblemFinder {
       }
       if nodeState.facts != nil, let reason = settings.keysReason(nodeState) {
         return [Problem(.machineChanged, on: node.name, seen: reason, .make)]
+      }
+      if let reason = filters.problem(of: nodeState) {
+        return [Problem(.packetFilter, on: node.name, seen: reason, .make)]
       }
       guard case .unreachable = nodeState.observation, let known = addresses[node.name],
         !known.isEmpty, !known.contains(node.address)

@@ -27,15 +27,6 @@ struct SettingsPlanner {
     }
   }
 
-  func keySteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
-    nodeStates.flatMap { nodeState -> [PlannedStep] in
-      let steps = steps(nodeState)
-      var reachable = step(.reachable(nodeState.node.name), reason: "its keys are out of date")
-      reachable.usesPreparationSlot = false
-      return steps.isEmpty ? [] : [reachable] + steps
-    }
-  }
-
   func keysReason(_ nodeState: NodeState) -> String? {
     guard var metadata = nodeState.retainedMetadata else { return nil }
     if blueprint.wanted.revocations.leavesKeysUnchanged(metadata) { return nil }

@@ -19,6 +19,7 @@ struct SnapshotPlanner {
   let nodeStates: [NodeState]
   let stops: [PlannedStep]
   let settings: SettingsPlanner
+  let filters: FilterPlanner
   let assessor: LossAssessor
   let step: StepFactory
   private var blueprint: Blueprint { inventory.blueprint }
@@ -40,8 +41,11 @@ struct SnapshotPlanner {
       case .discard(let id): return plan(deletingSnapshot: id, labeled: name)
       case .start: return snapshotPlan(startAll(inventory.owned), refusals: [])
       case .updateKeys:
+        let listed = nodeStates.filter { file.node($0.node.name) != nil }
+        let running = listed.filter { $0.vm?.record.state == .running }
         var plan = Plan(
-          ordering: settings.keySteps(nodeStates.filter { file.node($0.node.name) != nil }))
+          ordering: awaitingLogins(
+            listed.flatMap(settings.steps) + filters.steps(booting: running)))
         plan.placement = inventory.placement
         return plan
       }
@@ -165,6 +169,14 @@ struct SnapshotPlanner {
     var delete = step(.snapshot(.delete, name: name), reason: "selected for deletion")
     delete.losses = [Loss(.erase, .snapshot(name), of: nil, "snapshot \(label)")]
     return Plan(ordering: [delete])
+  }
+
+  private func awaitingLogins(_ steps: [PlannedStep]) -> [PlannedStep] {
+    Set(steps.compactMap(\.id.node)).sorted().map { node in
+      var reachable = step(.reachable(node), reason: "its keys or packet filter may be out of date")
+      reachable.usesPreparationSlot = false
+      return reachable
+    } + steps
   }
 
   private func startAll(_ vms: [VM]) -> [PlannedStep] {

@@ -38,6 +38,7 @@ struct SimulatedHealth: Hashable {
   private let mesosMaster: HTTPResult?
   private let mesosLeader: String
   private let hasEmptyReplica: Bool
+  private let filter: FilterState
 
   init(of node: SimulatedNode, asked request: HealthRequest, in world: SimulatedWorld) {
     let seconds = request.seconds
@@ -55,6 +56,7 @@ struct SimulatedHealth: Hashable {
     self.address = address
     runsExhibitor = node.exhibitorStarted != nil
     hasEmptyReplica = world.hasEmptyReplica(node)
+    filter = node.filterState
     mesosLeader = world.ensemble.mesosLeader?.description ?? ""
     var detected = address
     var overrides: [Override] = []
@@ -125,6 +127,7 @@ struct SimulatedHealth: Hashable {
           ? .init(text: "OK") : .init(status: 7, error: "curl: (7) Couldn't connect to server")),
       .outcome(.units, .init(text: units)),
       .outcome(.filter, .init(text: "-P INPUT ACCEPT\n-N DOCKER\n")),
+      .outcome(.packetFilter, .init(text: filter.text)),
       .outcome(.detect, .init(text: detected + "\n")),
     ]
   }

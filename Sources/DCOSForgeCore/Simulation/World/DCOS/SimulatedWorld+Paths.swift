@@ -10,6 +10,7 @@ extension SimulatedWorld {
     guard source.isUp, target.isUp else { return false }
     return source.disk == target.disk
       || !isCutOff(source.disk) && !isCutOff(target.disk) && !drops(source.name, target.name, port)
+        && source.address.map(target.accepts) != false
   }
 
   private func drops(_ source: NodeName, _ target: NodeName, _ port: Int) -> Bool {

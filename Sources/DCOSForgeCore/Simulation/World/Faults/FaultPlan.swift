@@ -147,6 +147,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case authorize
   case setKeys = "set-keys"
   case setResolvers = "set-resolvers"
+  case setFilter = "set-filter"
 }
 
 extension NodeTask {
@@ -196,6 +197,7 @@ extension NodeTask {
     case .authorize: .authorize
     case .setKeys: .setKeys
     case .setResolvers: .setResolvers
+    case .setFilter: .setFilter
     }
   }
 }

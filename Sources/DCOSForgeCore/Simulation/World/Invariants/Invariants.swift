@@ -296,6 +296,7 @@ package struct InvariantState: Sendable {
       return gate(node, task, world) ?? checkInstallerChecksum(node, task, world) ?? secrets(
         in: task)
         ?? checkOldFilesStayServed(task, world) ?? checkDataDisksMounted(node, task, world)
+        ?? checkFilters(node, task, world)
     default: return nil
     }
   }

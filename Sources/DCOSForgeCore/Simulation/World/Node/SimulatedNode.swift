@@ -37,6 +37,12 @@ package struct SimulatedNode: Sendable {
   package var authorizedKeys: [[UInt8]] { keys.file.compactMap(HostKey.publicKey(inLine:)) }
   package internal(set) var keys: KeysReport
   package internal(set) var resolvers: ResolversReport
+  /// The packet filter that each boot loads.
+  package internal(set) var filter: PacketFilter?
+  /// Whether something has erased the filter's rules since the boot.
+  var isFilterErased = false
+  /// The machines that are connected to the node, as `ADDRESS PORT…`.
+  var clients: [String] = []
   /// Whether the node still has both its domain and its disk.
   package internal(set) var exists = true
   /// Whether the VM is on, from the start of its boot.

@@ -41,6 +41,10 @@ extension SimulatedWorld {
       return Self.printed(AuthorizeReport.text(isNew: !taskSchedule.steps.isEmpty))
     case .setKeys: return Self.printed(node.keys.text)
     case .setResolvers: return Self.printed(node.resolvers.output)
+    case .setFilter:
+      var report = node.filterReport
+      report.isChanged = !taskSchedule.steps.isEmpty
+      return Self.printed(report.output)
     case .generate(let wanted): return generated(wanted, taskSchedule, node)
     case .serve: return served(taskSchedule, node)
     case .fetchServed(let url):
@@ -149,6 +153,7 @@ extension SimulatedWorld {
       facts.keys = node.keys
       facts.resolvers = node.resolvers
     }
+    facts.filter = node.filterReport
     facts.active = drift(on: node)
     facts.master = master(node)
     if node.installedRole?.isAgent == true { facts.attributes = node.attributes.files }

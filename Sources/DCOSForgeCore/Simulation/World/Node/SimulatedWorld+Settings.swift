@@ -33,7 +33,7 @@ extension SimulatedWorld {
     change(.changed(node.name, "settings"))
   }
 
-  /// Returns a violation if a VM's authorized keys or resolvers differ from the cluster file.
+  /// Returns a violation if a node's keys, resolvers or packet filter differ from the cluster file.
   package func staleSetting(of spec: ClusterSpec, userKey: String) -> String? {
     func accepted(_ lines: [String]) -> Set<String> {
       Set(lines.filter { !$0.hasPrefix("#") }.map(AuthorizedKey.listedLine))
@@ -48,6 +48,6 @@ extension SimulatedWorld {
         return "truth: the run succeeds although \(node.name) has other resolvers"
       }
     }
-    return nil
+    return staleFilter(of: spec)
   }
 }

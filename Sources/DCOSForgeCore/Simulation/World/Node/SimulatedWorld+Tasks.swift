@@ -34,6 +34,7 @@ extension SimulatedWorld {
     case repairZooKeeper(ZooKeeperRepair)
     case authorize([UInt8])
     case setting(Setting)
+    case filter(PacketFilter)
     case claim(Adoption)
     case lease(LeaseRequest)
   }
@@ -133,6 +134,10 @@ extension SimulatedWorld {
         taskSchedule.steps.append(.work(.milliseconds(100), .authorize(key)))
       }
     case .setKeys, .setResolvers: taskSchedule.steps = Self.settingSteps(of: task)
+    case .setFilter(let request):
+      if node.loads(request) {
+        taskSchedule.steps = [.work(.milliseconds(200), .filter(request.filter))]
+      }
     case .readLogs(let request) where request.follows:
       taskSchedule.steps = [.work(Self.followTime, .nothing)]
     case .readLogs, .collectEvidence, .facts, .clock, .detectIP, .reachPeers, .checksum,
@@ -297,6 +302,7 @@ extension SimulatedWorld {
     case .seal: seal(disk)
     case .lease(let request): machines[disk]?.apply(request)
     case .setting(let setting): write(setting, on: node)
+    case .filter(let filter): load(filter, on: node)
     case .mount(let setup): mount(setup, on: disk)
     case .systemctl(let line): systemctl(line, on: disk)
     case .stepClock:

@@ -105,6 +105,9 @@ extension FactsReport {
     keys = report.records(KeysReport.kind, as: KeysReport.self).last
     resolvers = report.records(ResolversReport.kind, as: ResolversReport.self).last
     machine = report.records(MachineRecord.kind, as: MachineRecord.self).last
+    filter =
+      report.records(FilterReport.kind, as: FilterReport.self).last
+      ?? FilterReport(.unloaded, isInUse: false)
     active = ActiveConfiguration(report)
     attributes = report.records(AttributeRecord.kind, as: AttributeRecord.self).last
     rebuild = report.records(RebuildRecord.kind, as: RebuildRecord.self).last?.state
@@ -130,6 +133,7 @@ extension FactsReport {
     if let machine = facts.machine { own += NodeReport.line(MachineRecord.kind, machine) }
     if let keys = facts.keys { own += NodeReport.line(KeysReport.kind, keys) }
     if let servers = facts.resolvers { own += NodeReport.line(ResolversReport.kind, servers) }
+    if let filter = facts.filter { own += NodeReport.line(FilterReport.kind, filter) }
     for digest in facts.scripts.sorted() {
       own += NodeReport.line(ScriptRecord.kind, ScriptRecord(digest: digest))
     }

@@ -21,6 +21,7 @@ package struct FactsReport: Hashable, Sendable {
   package var keys: KeysReport?
   package var resolvers: ResolversReport?
   package var master: MasterRecord?
+  package var filter: FilterReport?
   /// The Mesos attributes of an installed agent.
   package var attributes: AttributeRecord?
   /// The master's role in an unfinished `repair` that rebuilds a lost majority from a survivor.

@@ -12,6 +12,8 @@ package struct FactsRequest: Hashable, Sendable {
   package var isExisting: Bool
   /// A VM's login account. If it is set, the node also reports its keys and resolvers.
   package var account: String?
+  /// The digest of the wanted packet filter. A node that has another also reports its clients.
+  package var filterDigest = ""
 
   package init(
     role: NodeRole, preparation: Preparation, time: TimeSettings, serving: NginxSettings? = nil,

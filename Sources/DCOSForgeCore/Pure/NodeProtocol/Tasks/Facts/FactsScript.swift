@@ -10,13 +10,14 @@ extension NodeScript {
       ("serving_published", .text(request.serving?.published ?? "")),
     ]
     return NodeScript(
-      request.preparation.variables + request.time.variables + own,
+      request.preparation.variables + request.time.variables + own
+        + FilterRequest.variables(digest: request.filterDigest),
       files: [
         PackageResources.dcos_sh, PackageResources.active_sh, PackageResources.docker_sh,
         PackageResources.survey_sh, PackageResources.attributes_sh, PackageResources.settings_sh,
         PackageResources.packages_sh, PackageResources.site_sh, PackageResources.checks_sh,
         PackageResources.kernel_clock_sh, PackageResources.time_sh, PackageResources.serving_sh,
-        PackageResources.facts_sh,
+        PackageResources.filter_sh, PackageResources.clients_sh, PackageResources.facts_sh,
       ])
   }
 }

@@ -14,6 +14,8 @@ extension HealthReport {
     /// A ping of the Docker daemon.
     case docker
     case filter
+    /// The state of dcosforge's own packet filter.
+    case packetFilter = "packet-filter"
     /// DC/OS's `detect_ip`.
     case detect
     /// A lookup of `ready.spartan`.

@@ -83,6 +83,7 @@ package struct HealthReport: Hashable, Sendable {
   package var neighbours: [Neighbour]
   package var docker: OutcomeRecord?
   package var filter: OutcomeRecord?
+  package var packetFilter: FilterState?
   /// The result of DC/OS's `detect_ip`, or nil if that is not installed.
   package var detected: OutcomeRecord?
   package var failedPortProbes: [PortProbeRecord]
@@ -235,6 +236,7 @@ package struct HealthReport: Hashable, Sendable {
     neighbours = Self.lines(outcome(.neighbours)).compactMap { Neighbour($0) }
     docker = outcome(.docker)
     filter = outcome(.filter)
+    packetFilter = complete(.packetFilter).map { FilterState($0.text) }
     detected = outcome(.detect)
     failedPortProbes = report.records(PortProbeRecord.kind)
     listeners = Self.lines(outcome(.listeners)).compactMap(Listener.init)

@@ -32,7 +32,7 @@ extension NodeScript {
         PackageResources.active_sh, PackageResources.docker_sh, PackageResources.mesos_sh,
         PackageResources.kernel_clock_sh, PackageResources.sockets_sh, PackageResources.paths_sh,
         PackageResources.units_sh, PackageResources.disks_sh,
-        PackageResources.read_health_sh,
+        PackageResources.filter_sh, PackageResources.read_health_sh,
       ])
   }
 }

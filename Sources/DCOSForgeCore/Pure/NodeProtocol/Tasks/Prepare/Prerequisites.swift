@@ -11,10 +11,10 @@ package enum Prerequisites {
   }
 
   static func packages(for preparation: Preparation) -> [Package] {
-    var packages = [("tar", "tar"), ("xz", "xz"), ("curl", "curl")]
+    var packages = [("tar", "tar"), ("xz", "xz"), ("curl", "curl"), ("ipset", "ipset")]
     if preparation.role != .bootstrap {
       packages += [
-        ("unzip", "unzip"), ("ipset", "ipset"), ("bind-utils", "nslookup"), ("iputils", "ping"),
+        ("unzip", "unzip"), ("bind-utils", "nslookup"), ("iputils", "ping"),
         ("yum-utils", "yum-config-manager"), ("device-mapper-persistent-data", "thin_check"),
         ("lvm2", "lvm"),
       ]

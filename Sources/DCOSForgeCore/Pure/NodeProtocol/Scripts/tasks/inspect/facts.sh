@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # Prints facts about the node. Changes nothing, and starts few processes.
 #
-# Parameters: those of checks.sh and time.sh, serving_folder (only on the bootstrap node),
-# serving_image, serving_published (ADDRESS:PORT), claim_file (only on an existing machine) and
-# account (empty on an existing machine).
+# Parameters: those of checks.sh, clients.sh and time.sh, serving_folder (only on the bootstrap
+# node), serving_image, serving_published (ADDRESS:PORT), claim_file (only on an existing machine)
+# and account (empty on an existing machine).
 # shellcheck disable=SC2154
 
 # observe ITEM CHECK FIX [ARGUMENT]: checks one item and prints its state, without fixing it.
@@ -95,6 +95,7 @@ main() {
     print_keys
     print_resolvers
   fi
+  print_filter
   items observe
   observe_scripts
   read_clock

@@ -265,8 +265,9 @@ start disk look_at_disks
 start addresses ip -o -4 address show
 ((!neighbours)) || start neighbours ip -4 neighbour show nud reachable nud delay nud probe
 start docker ping_docker
+start filter show_filter
+start packet-filter filter_state
 if ((member)); then
-  start filter show_filter
   start dns getent ahostsv4 ready.spartan
   [[ ! -x /opt/mesosphere/bin/detect_ip ]] || start detect exec_detect_ip
   if ((runs_checks)); then

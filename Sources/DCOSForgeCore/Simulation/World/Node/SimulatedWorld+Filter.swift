@@ -1,0 +1,85 @@
+package import ForgeModel
+import ForgeNodeProtocol
+
+extension SimulatedNode {
+  var filterState: FilterState {
+    filter.map { isFilterErased ? .unloaded : .loaded(digest: $0.digest) } ?? .absent
+  }
+
+  private var isInUse: Bool { installedRole != nil || generated != nil }
+
+  var filterReport: FilterReport {
+    FilterReport(filterState, isInUse: isInUse, clients: clients.joined(separator: ","))
+  }
+
+  /// Returns whether `set-filter.sh` would change the node.
+  func loads(_ request: FilterRequest) -> Bool {
+    filter == nil
+      ? request.closes || !isInUse : filterState != .loaded(digest: request.filter.digest)
+  }
+
+  /// Returns whether a machine at this address, which `network.allow` does not list, gets through.
+  package func accepts(_ address: IPv4Address) -> Bool {
+    isFilterErased || filter?.nodes.contains(address) != false
+  }
+}
+
+extension SimulatedWorld {
+  mutating func load(_ filter: PacketFilter, on node: SimulatedNode) {
+    machines[node.disk]?.filter = filter
+    machines[node.disk]?.isFilterErased = false
+    change(.changed(node.name, "packet filter"))
+  }
+
+  /// Erases the filter's rules, as firewalld does when it starts.
+  package mutating func eraseFilter(of name: NodeName) {
+    if let disk = node(name)?.disk { machines[disk]?.isFilterErased = true }
+  }
+
+  /// Leaves the node as an installation without packet filters does.
+  package mutating func removeFilter(of name: NodeName) {
+    if let disk = node(name)?.disk { machines[disk]?.filter = nil }
+  }
+
+  package mutating func connect(_ client: String, to name: NodeName) {
+    if let disk = node(name)?.disk { machines[disk]?.clients.append(client) }
+  }
+
+  /// Returns a violation unless every node accepts exactly the nodes of the cluster file.
+  func staleFilter(of spec: ClusterSpec) -> String? {
+    guard spec.isClosed else { return nil }
+    let addresses = Set(spec.nodes.map(\.address))
+    var checked: Set<PacketFilter> = []
+    for node in spec.nodes.compactMap({ self.node($0.name) }) {
+      guard let filter = node.filter, !node.isFilterErased,
+        !checked.insert(filter).inserted || filter.nodes == addresses
+      else { return "truth: the run succeeds although \(node.name) filters other addresses" }
+    }
+    return nil
+  }
+}
+
+extension InvariantState {
+  /// Returns a violation if DC/OS is installed or served on an open node, if a node is installed
+  /// that the masters or the bootstrap node refuse, or if a filter shuts out a node that still runs.
+  func checkFilters(_ name: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
+    guard spec.isClosed, let node = world.node(name), let address = node.address else { return nil }
+    switch task {
+    case .serve where node.serving == nil && node.filter == nil,
+      .install where node.filter == nil && node.dcos == .absent:
+      return "open: \(task.kind.rawValue) on \(name) before it has a packet filter"
+    case .install:
+      let refusing = (spec.nodes(.master) + spec.nodes(.bootstrap)).first {
+        world.node($0.name)?.accepts(address) == false
+      }
+      return refusing.map { "open: \(name) is installed although \($0.name) refuses it" }
+    case .setFilter(let request) where request.filter != node.filter:
+      let cut = node.filter?.nodes.subtracting(request.filter.nodes).sorted().first { address in
+        world.disk(at: address).flatMap { world.machines[$0] }
+          .map { $0.isUp && !$0.disk.hasPrefix("existing/") } == true
+      }
+      return cut.map { "open: \(name) shuts out \($0), which still runs" }
+    default: return nil
+    }
+  }
+}

@@ -1,0 +1,13 @@
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+
+extension Samples {
+  static let filterRequest = FilterRequest(
+    PacketFilter(spec), for: spec.nodes[1], ssh: spec.ssh, closes: false)
+
+  static func allowed(_ source: String, roles: [NodeRole] = [], ports: [ClosedRange<Int>] = [])
+    -> AllowedSource
+  {
+    AllowedSource(must(IPRange(source)), roles: roles, ports: ports)
+  }
+}
