@@ -16,7 +16,7 @@ OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimi
 # The suites that run more cases when DCOSFORGE_SEEDS is higher.
 SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
 SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
-SWEEPS := $(SWEEPS)|[.](BrokenUnit|DriveFailure|RandomOperator|Rebuild|SimulatedReport|Snapshot)Tests
+SWEEPS := $(SWEEPS)|[.](BrokenUnit|DriveFailure|Random(Operator|Team)|Rebuild|SimulatedReport|Snapshot)Tests
 SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|Undo|UnfinishedWipe|Verdict.*)Tests
 # Table-driven suites that `swift test` only samples, and that every change must pass in full.
 TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Remedy|ScriptOutput|VerdictInvariant)Tests

@@ -262,7 +262,7 @@ let unitTargets = [
   unitTests("NodeProtocol", uses: ["ForgeTestHosts", "ForgeTestSimulated"], exclude: ["Recorded"]),
   unitTests("Operations", uses: ["DCOSForge", "ForgeTestHosts", "ForgeTestSimulated"]),
   unitTests("Planning", uses: ["ForgeReporting", "ForgeTestBasics", "ForgeTestPlans"]),
-  unitTests("Rehearsal", uses: ["ForgeTestSimulated"]),
+  unitTests("Rehearsal", uses: ["ForgeTestHosts", "ForgeTestSimulated"]),
   unitTests(
     "Released", uses: ["DCOSForge", "ForgeTestHosts", "ForgeTestSimulated"], exclude: ["Recorded"]),
   unitTests("Reporting", uses: ["ForgeTestHosts", "ForgeTestSimulated"]),

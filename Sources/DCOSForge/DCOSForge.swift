@@ -48,7 +48,9 @@ struct DCOSForge: AsyncParsableCommand {
         ]),
       CommandGroup(
         name: "Node access",
-        subcommands: [SSHCommand.self, ExecCommand.self, CpCommand.self, ConsoleCommand.self]),
+        subcommands: [
+          SSHCommand.self, ExecCommand.self, CpCommand.self, ConsoleCommand.self, KeysCommand.self,
+        ]),
       CommandGroup(
         name: "DC/OS",
         subcommands: [

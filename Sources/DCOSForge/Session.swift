@@ -80,6 +80,7 @@ struct Session {
     let ownership = try await checkOwnership(for: command)
     do throws(ForgeError) {
       try await recordHypervisors()
+      try stateDirectory.settleHostKeys(of: ownership.vms.map(\.metadata))
       let session = try current
       // Save no new SSH key for a machine that already exists, because only `adopt` installs a key
       // on such a machine.
@@ -178,12 +179,7 @@ struct Session {
   func context(
     identity: KeyPair? = nil, sink: @escaping @Sendable (Event) -> Void = { _ in }
   ) throws(ForgeError) -> ForgeContext {
-    let shell: any RemoteShell =
-      spec.imported != nil
-      ? OpenSSHShell(for: spec)
-      : try SSHShell(
-        identity: identity ?? user,
-        tunnel: spec.jumpHost.map { HostLink(to: $0).tunnel(within: limit?.duration) })
+    let shell = try shell(identity: identity)
     let hypervisors =
       limit?.hypervisors
       ?? Hypervisors(spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) })
@@ -199,6 +195,16 @@ struct Session {
       backups: stateDirectory.backupsPath)
     context.download = { (file) async throws(ForgeError) in try await fetch(file) }
     return context
+  }
+
+  private func shell(identity: KeyPair?) throws(ForgeError) -> any RemoteShell {
+    guard spec.imported == nil else { return OpenSSHShell(for: spec) }
+    let tunnel = spec.jumpHost.map { HostLink(to: $0).tunnel(within: limit?.duration) }
+    let former = identity == nil ? stateDirectory.formerUserKeys(besides: user).map(\.key) : []
+    guard !former.isEmpty else { return try SSHShell(identity: identity ?? user, tunnel: tunnel) }
+    return FormerKeysShell(user, former: former) { (key) throws(ForgeError) in
+      try SSHShell(identity: key, tunnel: tunnel)
+    }
   }
 }
 

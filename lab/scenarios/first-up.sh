@@ -253,6 +253,13 @@ stage_lost-state() {
   expect 0 "OpenSSH with strict host keys and the new user key" ssh_to_all
   expect 0 "adopt has nothing more to do" dcosforge adopt
   printed '^Nothing to adopt'
+  expect 0 "the lost key is still listed" dcosforge keys
+  printed 'other state directory'
+  expect 0 "a rotation revokes it" dcosforge keys rotate --yes
+  expect 255 "the lost key opens no node" ssh -F none -i "$state.lost/id_ed25519" \
+    -o IdentitiesOnly=yes -o BatchMode=yes -o UserKnownHostsFile="$state/known_hosts" root@10.1.1.49 true
+  printed 'Permission denied'
+  expect 0 "OpenSSH with the rotated keys" ssh_to_all
 }
 
 # No false alarm on the oldest DC/OS, with a public agent and crashing apps.

@@ -88,7 +88,7 @@ import Testing
         preparation: Preparation(
           role: .bootstrap, version: Cluster.version, packages: PackageSpec()),
         time: TimeSettings(servers: []), serving: Cluster.serving)),
-    .authorize(key: "ssh-ed25519 x", account: "root"),
+    .authorize(key: "ssh-ed25519 x", account: "root"), .setHostKey("ssh-ed25519 x"),
     .setKeys(account: "root", nil), .setResolvers([Samples.address("9.9.9.9")]),
     .setFilter(Samples.filterRequest),
   ]
@@ -279,6 +279,7 @@ import Testing
     case .setFilter(let request):
       _ = try FilterReport(result, on: name)
         .connections(refusedBy: request.filter, on: request.role)
+    case .setHostKey: try HostKeyReport.check(result, on: name)
     case .setResolvers: _ = try ResolversReport(result, on: name).servers
     case .lease:
       let line = try MaintenanceReport(result, of: "keeping the lease", on: name).detail

@@ -17,6 +17,7 @@ import Testing
       .setUpDisks(DiskSetup([DataDisk(mount: "/a", size: .gibibytes(1))], role: .agent))
     ),
     ("set-keys", .setKeys(account: "root", KeyEdit(own: "AAAA"))),
+    ("set-host-key", .setHostKey("ssh-ed25519 AAAA it's me")),
     ("lease", .lease(.read)), ("set-resolvers", .setResolvers([IPv4Address(rawValue: 1)])),
     ("set-filter", .setFilter(Samples.filterRequest)),
     ("rerun-units", .rerunUnits(["a.service"])), ("step-clock", .stepClock(to: 1)),

@@ -296,10 +296,14 @@ import Testing
     let actions: [Request.Action] = [
       .snapshot(.create(id: "b"), name: "b"), .snapshot(.restore, name: "a"),
       .snapshot(.delete, name: "a"),
-      .deleteDisks([id]), .destroy(keepsImage: false), .restore(restoring),
+      .deleteDisks([id]), .destroy(keepsImage: false), .restore(restoring), .rotateKeys,
       .repair(.insideNodes(mesos, awaitsHealth: true)),
     ]
+    var rotating = customized(Samples.wanted())
+    let master = Samples.name("lxzk01")
+    rotating.keys.hosts[master]?.next = Samples.wanted().keys.hosts[Samples.name("lxzk02")]?.key
     let plans = [
+      Planner(rotating, observed: full, Request(.snapshot(.updateKeys, name: "a"))).plan(),
       migrationPlan, Samples.plan(.up(), on: lost), Planner(resized, observed: failed).plan(),
       Samples.plan(.snapshot(.restore, name: "a"), on: poolless),
       Samples.plan(.repair(.machines(rebooting: [Samples.name("lxb001")])), on: unfinished),

@@ -42,6 +42,22 @@ import Testing
     #expect(status.standardOutput == "/etc/keys\n640\n")
   }
 
+  @Test func replacingTheHostKeyKeepsItsModeAndReloadsSSHD() async throws {
+    let sandbox = try sandbox()
+    let key = String(HostKey.privatePath.dropFirst())
+    try sandbox.write(key, "old\n")
+    try sandbox.write(String(HostKeyReport.uploadPath.dropFirst()), "new\nkey\n")
+    try sandbox.program("usr/local/sbin/systemctl", "echo \"$@\" >/etc/ssh/called\n")
+    for before in ["chmod 640 /\(key)", ""] {
+      let result = try await sandbox.run(NodeTask.setHostKey(new).script, before: before)
+      try HostKeyReport.check(result, on: node)
+      #expect(sandbox.read(key) == "new\nkey\n" && sandbox.read(key + ".pub") == new + "\n")
+    }
+    let status = try await sandbox.run("stat -c %a /\(key); cat /etc/ssh/called; ls /etc/ssh")
+    #expect(status.standardOutput.hasPrefix("640\nreload ssh"))
+    #expect(!status.standardOutput.contains("dcosforge"))
+  }
+
   @Test func listingAuthorizedKeysReturnsAllOf300RSA4096Keys() async throws {
     let sandbox = try sandbox()
     let line = "ssh-rsa \(String(repeating: "A", count: 716)) jo@example.org\n"

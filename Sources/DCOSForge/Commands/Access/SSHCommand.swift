@@ -84,6 +84,8 @@ struct SSHCommand: AsyncParsableCommand {
     }
     let client = try SSHClientConfig(
       session.spec, userKeyPath: session.stateDirectory.userKeyPath.absolutePath,
+      formerKeyPaths: session.stateDirectory.formerUserKeys(besides: session.user)
+        .map(\.path.absolutePath),
       knownHostsPath: session.stateDirectory.knownHostsPath.absolutePath)
     if config {
       let sound = nodes.filter { session.keys.faults[$0.name] == nil }

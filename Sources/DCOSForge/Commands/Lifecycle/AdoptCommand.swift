@@ -9,16 +9,16 @@ import ForgeWorkflows
 struct AdoptCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "adopt",
-    abstract: "Manage an imported cluster, adopt existing machines, or rebuild a lost state.",
+    abstract: "Join a cluster's operators, or manage an imported cluster or existing machines.",
     discussion: """
       On an imported cluster, adopt shows the files that it writes on each node, and asks. Run \
       it again after adding a node to the cluster file, and after importing again.
 
       Otherwise, generations and public host keys are read from the VMs' ownership metadata. \
       Private host keys are fetched from the nodes and must match that metadata. The state \
-      directory's user key is then authorized on each node. Valid keys in the state directory are \
-      kept, and corrupt ones are replaced. Existing machines are adopted only with --identity. If \
-      a node is unreachable, the others are still adopted and the exit code is 5.
+      directory's user key is then authorized on each node, until the --identity key is revoked. \
+      Corrupt keys in the state directory are replaced. Existing machines are adopted only with \
+      --identity. If a node is unreachable, the others are still adopted and the exit code is 5.
       Examples:
         dcosforge adopt
         dcosforge adopt --identity ~/.ssh/id_ed25519
@@ -55,7 +55,7 @@ struct AdoptCommand: AsyncParsableCommand {
         }
         return try await Adopt(
           session.spec, stateDirectory: session.stateDirectory, context: context,
-          hasIdentity: identity != nil
+          identity: identity
         ).prepare(isDryRun: true).plan
       }
     }
@@ -99,7 +99,7 @@ struct AdoptCommand: AsyncParsableCommand {
       session, identity: identity, output: self.session.output, isVerbose: verbosity.verbose)
     let adopt = Adopt(
       session.spec, stateDirectory: session.stateDirectory, context: view.context,
-      hasIdentity: identity != nil)
+      identity: identity)
     let prepared = try await adopt.prepare()
     guard prepared.plan.hasChanges || self.session.output == .json else {
       for warning in prepared.plan.warnings { Console.standard.printNote("warning: \(warning)") }

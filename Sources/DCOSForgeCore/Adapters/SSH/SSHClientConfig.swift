@@ -3,16 +3,16 @@ package import ForgeModel
 /// The OpenSSH options for connecting to the nodes with only the cluster's key and host keys.
 package struct SSHClientConfig: Sendable {
   private let spec: ClusterSpec
-  /// The path of the private key. Like `knownHosts`, it is already quoted for ssh_config.
-  private let userKey: String
+  /// The paths of the private keys. Like `knownHosts`, they are already quoted for ssh_config.
+  private let userKeys: [String]
   private let knownHosts: String
 
   /// Creates the options from absolute paths. Throws if ssh_config cannot express one of them.
   package init(
-    _ spec: ClusterSpec, userKeyPath: String, knownHostsPath: String
+    _ spec: ClusterSpec, userKeyPath: String, formerKeyPaths: [String] = [], knownHostsPath: String
   ) throws(ForgeError) {
     self.spec = spec
-    userKey = try Self.quoted(userKeyPath)
+    userKeys = try ([userKeyPath] + formerKeyPaths).map(Self.quoted)
     knownHosts = try Self.quoted(knownHostsPath)
   }
 
@@ -50,9 +50,13 @@ package struct SSHClientConfig: Sendable {
       return settings.compactMap { key, value in value.map { (key, $0) } } + [Self.unshared]
     }
     let login = spec.ssh.login(of: node)
-    return [
-      ("HostName", node.address.description), ("User", Self.word(login.user)),
-      ("Port", String(login.port)), ("IdentityFile", userKey), ("IdentitiesOnly", "yes"),
+    let target: [(key: String, value: String)] =
+      [
+        ("HostName", node.address.description), ("User", Self.word(login.user)),
+        ("Port", String(login.port)),
+      ] + userKeys.map { ("IdentityFile", $0) }
+    return target + [
+      ("IdentitiesOnly", "yes"),
       ("PreferredAuthentications", "publickey"), ("UserKnownHostsFile", knownHosts),
       ("GlobalKnownHostsFile", "/dev/null"), ("StrictHostKeyChecking", "yes"),
       ("UpdateHostKeys", "no"), ("ForwardAgent", "no"), ("ForwardX11", "no"),

@@ -265,7 +265,7 @@ final class Session {
       guard let shown = transport.hostKey else {
         throw SSHLibraryError(code: 0, text: "the host key format does not match its algorithm")
       }
-      guard shown == endpoint.hostKey else {
+      guard endpoint.isIdentified(by: shown) else {
         fail(with: SSHErrors.wrongHostKey(endpoint, shown: shown))
         return false
       }

@@ -43,7 +43,8 @@ extension StateDirectory {
     for node in spec.nodes where node.existing?.login == nil && keys.missing[node.name] == nil {
       let current = node.existing?.hostKey ?? keys.hosts[node.name]?.key.publicBytes
       let port = spec.ssh.login(of: node).port
-      for case let key? in [current, oldHostKeys[node.name]] {
+      let next = keys.hosts[node.name]?.next?.publicBytes
+      for case let key? in [current, next, oldHostKeys[node.name]] {
         for host in [node.name.description, node.address.description] {
           known += HostKey.knownHostsLine(address: host, port: port, publicKey: key) + "\n"
         }
@@ -74,7 +75,7 @@ extension StateDirectory {
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
     var unsaved: Set<NodeName?> = []
     func missing(_ path: String, of node: NodeName?) throws(ForgeError) -> KeyPair {
-      let comment = node?.description ?? "dcosforge-\(spec.name)"
+      let comment = node?.description ?? AuthorizedKey.userKeyComment(of: spec.name)
       if saves(node) { return try KeyPair.stored(at: path, comment: comment) }
       unsaved.insert(node)
       return try KeyPair.generate(comment: comment)
@@ -85,6 +86,7 @@ extension StateDirectory {
     let user = if let keptUser { keptUser } else { try missing(userKeyPath, of: nil) }
     var all = ClusterKeys(userPublicLine: user.publicLine, hosts: [:])
     all.directory = path
+    all.formerUserLines = formerUserKeys(besides: user).map(\.key.publicLine)
     for node in spec.nodes where node.existing == nil {
       let (generation, kept): (Int, KeyPair?)
       do throws(ForgeError) {
@@ -99,6 +101,7 @@ extension StateDirectory {
           try missing(hostKeyPath(node.name, generation), of: node.name)
         }
       all.hosts[node.name] = ClusterKeys.Host(pair, generation: generation)
+      all.hosts[node.name]?.next = nextHostKey(of: node.name, generation).map { .init($0) }
     }
     for node in spec.nodes
     where node.existing?.login == nil && !unsaved.isDisjoint(with: [nil, node.name]) {
@@ -124,7 +127,7 @@ extension StateDirectory {
     }
   }
 
-  private func removeCorruptKey(at path: String) throws(ForgeError) {
+  func removeCorruptKey(at path: String) throws(ForgeError) {
     if let text = try text(of: path), (try? KeyPair(privateKeyFile: text)) == nil {
       try? FileManager.default.removeItem(atPath: path)
     }
@@ -204,13 +207,14 @@ extension StateDirectory {
     try make()
     try PrivateFile.write(key.privateKeyFile.utf8, to: hostKeyPath(node, generation))
     try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
+    try? FileManager.default.removeItem(atPath: nextHostKeyPath(node, generation))
   }
 
   package func hostKey(of node: NodeName, generation: Int) -> KeyPair? {
     try? key(at: hostKeyPath(node, generation))
   }
 
-  private func generation(of node: NodeName) throws(ForgeError) -> Int {
+  func generation(of node: NodeName) throws(ForgeError) -> Int {
     try generation(of: node, deciding: try committedGenerations())
   }
 
@@ -234,7 +238,7 @@ extension StateDirectory {
     return count
   }
 
-  private func key(
+  func key(
     at path: String, remedy: Remedy = recovery
   ) throws(ForgeError) -> KeyPair? {
     guard let text = try text(of: path) else { return nil }
@@ -244,7 +248,7 @@ extension StateDirectory {
     return pair
   }
 
-  private static let recovery = Remedy.run("adopt", to: "recover it from the node")
+  static let recovery = Remedy.run("adopt", to: "recover it from the node")
 
   private static func corruptFileError(_ path: String, remedy: Remedy = recovery) -> ForgeError {
     ForgeError(
@@ -255,7 +259,7 @@ extension StateDirectory {
     try PrivateFile.read(path).map { String(decoding: $0, as: UTF8.self) }
   }
 
-  private func hostKeyPath(_ node: NodeName, _ generation: Int) -> String {
+  func hostKeyPath(_ node: NodeName, _ generation: Int) -> String {
     "\(path)/hosts/\(node)-\(generation)"
   }
   private func generationPath(_ node: NodeName) -> String {
@@ -266,9 +270,13 @@ extension StateDirectory {
 
 extension ClusterKeys.Host {
   fileprivate init(_ pair: KeyPair, generation: Int) {
+    self.init(key: .init(pair), generation: generation)
+  }
+}
+
+extension ClusterKeys.HostKey {
+  fileprivate init(_ pair: KeyPair) {
     self.init(
-      key: .init(
-        privateText: pair.privateKeyFile, publicLine: pair.publicLine, publicBytes: pair.publicKey),
-      generation: generation)
+      privateText: pair.privateKeyFile, publicLine: pair.publicLine, publicBytes: pair.publicKey)
   }
 }

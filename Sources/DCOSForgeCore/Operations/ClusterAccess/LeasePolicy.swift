@@ -17,7 +17,7 @@ extension Command {
   /// creates is planned from `Observer.observe`, which requires every hypervisor.
   package var leasePolicy: LeasePolicy {
     switch self {
-    case .up, .wipe, .snapshot, .adopt: LeasePolicy()
+    case .up, .wipe, .snapshot, .adopt, .keys: LeasePolicy()
     case .start, .restart, .backup, .restore, .repair: LeasePolicy(skipsUnreachable: true)
     case .stop, .disks: LeasePolicy(skipsUnreachable: true, freesSpace: true)
     case .destroy: LeasePolicy(freesSpace: true)

@@ -42,7 +42,7 @@ extension Observer {
     case .snapshot(.restore, _):
       observed = try await Self.readHypervisorObjects(of: spec, context)
       await connections.closing { await addListedAgents(to: &observed) }
-    case .snapshot, .destroy, .undoWipe:
+    case .snapshot, .destroy, .undoWipe, .rotateKeys:
       observed = try await Self.readHypervisorObjects(of: spec, context)
     case .deleteDisks:
       observed = try await Self.readHypervisorObjects(of: spec, context, reachableOnly: true)

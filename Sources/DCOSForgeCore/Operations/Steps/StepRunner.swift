@@ -157,6 +157,7 @@ package struct StepRunner: Sendable {
     case .reachable(let name, let isAssumedInstalled):
       ReachableStep(node: try node(name), isAssumedInstalled: isAssumedInstalled)
     case .authorizedKeys(let name): AuthorizedKeysStep(node: try node(name))
+    case .hostKey(let name): HostKeyStep(node: try node(name))
     case .resolvers(let name): ResolversStep(node: try node(name))
     case .filter(let name, let closes): FilterStep(node: try node(name), closes: closes)
     case .updateFilters(let update), .pruneFilters(let update): UpdateFiltersStep(update: update)

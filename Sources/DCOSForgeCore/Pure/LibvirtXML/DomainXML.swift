@@ -196,6 +196,10 @@ package enum DomainXML {
     if !metadata.revokedKeys.isEmpty {
       element.add("revoked-keys", metadata.revokedKeys.sorted().joined(separator: " "))
     }
+    if !metadata.userKeys.isEmpty {
+      element.add("user-keys", metadata.userKeys.joined(separator: ","))
+    }
+    if let key = metadata.nextHostKey { element.add("next-host-key", key) }
     if metadata.isFromFile { element.add("source", "file") }
     if let id = metadata.clusterID { element.add("cluster-id", id) }
     if metadata.awaitsQuorumVerification { element.add("proved", "no") }
@@ -236,6 +240,9 @@ package enum DomainXML {
     let keys = root.first(localName: "authorized-keys")?.text ?? ""
     metadata.keyLabels = keys.split(separator: "\n").map(String.init)
     metadata.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])
+    metadata.userKeys = (root["user-keys"] ?? "").split(separator: ",").map(String.init)
+      .filter { HostKey.publicKey(inLine: $0) != nil && !$0.contains(where: \.isNewline) }
+    metadata.nextHostKey = root["next-host-key"]
     let pending = root["pending"]?.split(separator: " ") ?? []
     metadata.pending = Set(pending.compactMap { VMMetadata.PendingWork(rawValue: String($0)) })
     // dcosforge up to 0.3.0 writes the single flag `wipe` for both `replacement` and `wiping`,

@@ -84,6 +84,9 @@ package enum NodeTask: Hashable, Sendable {
   case authorize(key: String, account: String, claim: String? = nil)
   /// An edit, if any, of the account's `authorized_keys`, which prints a ``KeysReport``.
   case setKeys(account: String, KeyEdit?)
+  /// The switch of sshd to the uploaded host key with this public line. It prints a
+  /// ``HostKeyReport``.
+  case setHostKey(String)
   /// An immediate and permanent change of a VM's resolvers, which prints a ``ResolversReport``.
   case setResolvers([IPv4Address])
   /// The installation or update of the packet filter, which prints a ``FilterReport``.
@@ -114,7 +117,7 @@ extension NodeTask {
       Self.largeOutputLimit
     case .readPackages(let request): request.outputLimit
     case .setKeys, .setResolvers, .stagePackages, .lease, .rerunUnits: Self.smallOutputLimit
-    case .setFilter: Self.smallOutputLimit
+    case .setFilter, .setHostKey: Self.smallOutputLimit
     case .readLogs: 2 * LogRequest.byteLimit + Self.smallOutputLimit
     }
   }
@@ -170,6 +173,7 @@ extension NodeTask {
       NodeScript.releaseInstances(instances, at: address)
     case .ask(let question, let address): NodeScript.ask(question, address)
     case .setKeys(let account, let edit): NodeScript.setKeys(account, edit)
+    case .setHostKey(let line): NodeScript.setHostKey(line)
     case .setResolvers(let servers): NodeScript.setResolvers(servers)
     case .setFilter(let request): request.script
     case .seal: NodeScript.seal

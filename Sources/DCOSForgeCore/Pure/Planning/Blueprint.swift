@@ -119,11 +119,25 @@ package final class Blueprint: Sendable {
     metadata.awaitsQuorumVerification = node.role == .master
     metadata.keyLabels = keyLabels
     metadata.revokedKeys = wanted.revocations.revoked
+    metadata.userKeys = recordedUserKeys
     metadata.isFromFile = wanted.isFromFile
     metadata.clusterID = spec.id
     metadata.pending = node.size.dataDisks.isEmpty ? [.installation] : [.installation, .disks]
     metadata.replacedDisk = replacement.disks[node.name]
     if metadata.replacedDisk != nil { metadata.pending.insert(.blank) }
+    return metadata
+  }
+
+  /// Returns the metadata to compare `found` with. Other SSH keys are no difference as long as the
+  /// state directory can log in, because a step inside the node replaces them.
+  package func metadata(_ node: NodeSpec, comparedTo found: VMMetadata) -> VMMetadata {
+    var metadata = metadata(node)
+    if metadata.parts[.userKey] != found.parts[.userKey], wanted.keys.hasUserKey(of: found) {
+      metadata.parts[.userKey] = found.parts[.userKey]
+    }
+    if metadata.parts[.hostKey] != found.parts[.hostKey], wanted.keys.hasHostKey(of: found) {
+      metadata.parts[.hostKey] = found.parts[.hostKey]
+    }
     return metadata
   }
 
@@ -156,7 +170,7 @@ package final class Blueprint: Sendable {
       .range: "\(spec.network.cidr) by \(spec.network.gateway)",
       .resolvers: spec.network.resolvers.map(\.description).joined(separator: ", "),
       .login: loginPart(spec.ssh, keys: spec.ssh.authorizedKeys),
-      .userKey: Self.userKeyPart(wanted.keys.userPublicLine),
+      .userKey: Self.userKeyPart(wanted.userKeys),
     ]
     parts[.domain] = spec.domain == spec.defaultDomain ? nil : spec.domain
     parts[.region] = spec.dcos.region
@@ -168,7 +182,7 @@ package final class Blueprint: Sendable {
     "\(ssh.user):\(ssh.port) \(short(digest([ssh.user, String(ssh.port)] + keys)))"
   }
 
-  package static func userKeyPart(_ publicLine: String) -> String { short(digest([publicLine])) }
+  package static func userKeyPart(_ lines: [String]) -> String { short(digest(lines.sorted())) }
 
   // MARK: the bootstrap node
 
@@ -213,7 +227,7 @@ package final class Blueprint: Sendable {
     var request = FactsRequest(
       role: node.role, preparation: preparation(node), time: timeSettings(node),
       serving: node.role == .bootstrap ? serving(node) : nil, isExisting: node.existing != nil,
-      account: node.existing == nil ? spec.ssh.user : nil)
+      account: node.existing?.login == nil ? spec.ssh.login(of: node).user : nil)
     request.filterDigest = packetFilter.digest
     return request
   }
@@ -361,12 +375,13 @@ extension Blueprint {
   package func transition(_ node: NodeSpec, among domains: [DomainRecord]) -> MachineTransition {
     guard node.existing == nil else { return .keep }
     let place = identity.place(of: node, among: domains)
-    var metadata = metadata(node)
+    guard case .ours(_, let own) = place else {
+      return MachineTransition(wanted: metadata(node), found: place)
+    }
+    var metadata = metadata(node, comparedTo: own)
     // The image is not compared here, because it matters only for new system disks. `ImageReview`
     // checks it.
-    if case .ours(_, let own) = place {
-      metadata.parts[.image] = own.parts[.image]
-    }
+    metadata.parts[.image] = own.parts[.image]
     return MachineTransition(wanted: metadata, found: place)
   }
 }

@@ -107,6 +107,7 @@ package struct Planner: Sendable {
         assessor: step.assessor,
         step: step
       ).plan(phase, of: name)
+    case .rotateKeys: RotationPlanner(inventory: inventory, settings: settings, step: step).plan()
     case .deleteDisks(let disks): erasure.plan(deleting: disks, unreachable: observed.unreachable)
     case .destroy(let keepsImage): erasure.destroyPlan(keepingImage: keepsImage)
     }

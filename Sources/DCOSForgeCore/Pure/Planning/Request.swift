@@ -13,6 +13,7 @@ package struct Request: Hashable, Sendable {
     case repair(RepairRound = .machines(rebooting: []))
     case restore(Restoration)
     case snapshot(SnapshotPhase, name: String)
+    case rotateKeys
     case deleteDisks([VolumeID])
     case destroy(keepsImage: Bool)
   }
@@ -76,6 +77,7 @@ package struct Request: Hashable, Sendable {
     case .repair: .repair
     case .restore: .restore
     case .snapshot: .snapshot
+    case .rotateKeys: .keys
     case .deleteDisks: .disks
     case .destroy: .destroy
     }
@@ -104,7 +106,7 @@ package struct Request: Hashable, Sendable {
 
   func needsConfirmation(_ losses: [Loss]) -> Bool {
     switch action {
-    case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _): true
+    case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _), .rotateKeys: true
     case .power, .repair(.start): !losses.isEmpty
     case .up, .repair, .undoWipe: losses.contains(where: \.needsConsent)
     // `snapshot delete` needs no confirmation for the snapshot itself, which the operator named.

@@ -111,7 +111,7 @@ import Testing
     let before = try #require(reference.cluster.state.node(name)).commandCount
     try reference.adopt(first, as: reference.operatorKey)
     let commands = try #require(reference.cluster.state.node(name)).commandCount - before
-    #expect(commands == 2)
+    #expect(commands == 3)
     for command in 1...commands {
       let (bench, stateDirectory) = try lost(323)
       bench.cluster.plant(.connectionDropped(name, atCommand: before + command))

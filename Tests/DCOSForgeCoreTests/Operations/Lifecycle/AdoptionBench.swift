@@ -112,7 +112,7 @@ struct AdoptionBench {
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { _ in
       let adopt = Adopt(
         spec, stateDirectory: stateDirectory, context: context(identity ?? user, sink: sink),
-        hasIdentity: identity != nil)
+        identity: identity)
       return try await adopt.run(try await adopt.prepare())
     }.value
   }

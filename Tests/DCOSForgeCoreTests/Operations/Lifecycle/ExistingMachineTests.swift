@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 
+@testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeHealth
 @testable import ForgeKeys
@@ -56,7 +57,7 @@ import Testing
     try Simulation.run(on: cluster) { cluster in
       let adopt = Adopt(
         spec, stateDirectory: stateDirectory, context: context(cluster, as: operatorKey),
-        hasIdentity: true)
+        identity: operatorKey)
       return try await adopt.run(try await adopt.prepare())
     }.value
   }
@@ -81,6 +82,32 @@ import Testing
     let record = try #require(report.records.first { $0.step.id == StepID(.reachable, name) })
     #expect(record.failure?.code == .sshdStopped)
     #expect(record.ended - record.started >= .milliseconds(750 * seconds))
+  }
+
+  @Test func rotationReplacesTheUserKeyOnAnExistingMachineAndLeavesItsOtherKeys() throws {
+    let cluster = SimulatedCluster(seed: 11)
+    cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
+    let directory = try stateDirectory("one")
+    #expect(try adopt(directory, on: cluster).status == .success)
+    let old = try directory.keys(for: spec).user
+    let report = try Simulation.run(on: cluster) { [spec] cluster in
+      let rotation = KeyRotation(
+        spec, stateDirectory: directory, context: context(cluster, as: old)
+      ) { () throws(ForgeError) in
+        FormerKeysShell(try directory.readKeys(for: spec).user, former: [old]) {
+          cluster.shell(identity: $0)
+        }
+      }
+      return try await rotation.run(delegate: UnattendedDelegate())
+    }.value
+    #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
+    let new = try directory.keys(for: spec).user.publicKey
+    #expect(new != old.publicKey)
+    for machine in spec.existingNodes {
+      let node = try #require(cluster.state.node(machine.name))
+      #expect(node.authorizedKeys == [operatorKey.publicKey, new])
+      #expect(node.hostKey == machine.existing?.hostKey)
+    }
   }
 
   @Test func existingMachineJoinsTheClusterButIsNeverCreatedWipedOrDestroyed() throws {

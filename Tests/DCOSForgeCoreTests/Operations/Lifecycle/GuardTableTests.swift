@@ -34,7 +34,7 @@ import Testing
     case .undoWipe: [.selection]
     case .deleteDisks: [.hypervisors]
     case .snapshot(.create, _): [.keys, .lastCopy]
-    case .snapshot(.restore, _): [.keys]
+    case .snapshot(.restore, _), .rotateKeys: [.keys]
     case .snapshot(.delete, _), .snapshot(.discard, _), .snapshot(.start, _),
       .snapshot(.updateKeys, _), .destroy:
       []
@@ -53,7 +53,7 @@ import Testing
       .repair(.machines(rebooting: Set(nodes))), .repair(.start),
       .repair(.insideNodes([], awaitsHealth: true)),
       .restore(Restoration(backup)), .deleteDisks([VolumeID("a", in: "shared", on: "hv3")]),
-      .destroy(keepsImage: false),
+      .destroy(keepsImage: false), .rotateKeys,
     ]
     return actions + PowerAction.allCases.map { .power($0, nodes) }
       + phases.map { .snapshot($0, name: "a") }

@@ -27,6 +27,7 @@ extension Glossary {
     disks: data disks are formatted and mounted, and file systems fill their disks
     autostart: the VMs start with their host, or not, as the cluster file says
     authorized-keys: a VM accepts the keys of `ssh.authorized_keys`, and none that has left it
+    host-key: a VM presents its new SSH host key
     set-resolvers: a VM's network configuration has `network.resolvers`
     record-migration: the disks that a migration left are marked, so that no VM boots from them
     step-clock: a clock that has fallen behind or jumped is stepped

@@ -92,7 +92,7 @@ package struct RunSummary: Sendable {
         }
         return "stopped before \(kind)"
           + (isUnchanged && !report.held.contains(node) ? ", unchanged" : "")
-      case .changed(let text) where record.step.id.kind == .adopt: return text
+      case .changed(let text) where [.adopt, .hostKey].contains(record.step.id.kind): return text
       case .changed, .unchanged, .failed: continue
       }
     }

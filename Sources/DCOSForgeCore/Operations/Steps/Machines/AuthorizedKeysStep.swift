@@ -1,15 +1,22 @@
+import ForgeClusterAccess
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// A step that applies `ssh.authorized_keys` to a running VM.
+/// A step that applies `ssh.authorized_keys` and the operators' user keys to a running node.
 struct AuthorizedKeysStep: Step {
   let node: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let metadata = try await context.machines.vm(of: node).metadata
-    let change = context.blueprint.keyChange(
-      try await keys(after: nil, context), metadata: metadata)
+    let metadata = node.existing == nil ? try await context.machines.vm(of: node).metadata : nil
+    let found = try await keys(after: nil, context)
+    let former = context.blueprint.wanted.keys.formerUserLines.compactMap {
+      AuthorizedKey($0)?.blob
+    }
+    if found.file.compactMap(AuthorizedKey.init).contains(where: { former.contains($0.blob) }) {
+      try await authorizeCurrentKey(context)
+    }
+    let change = context.blueprint.keyChange(found, metadata: metadata)
     _ = try await keys(after: change.edit, context)
     try await context.machines.updateMetadata(of: [node]) {
       context.blueprint.record(.login, in: &$0)
@@ -27,11 +34,27 @@ struct AuthorizedKeysStep: Step {
       change.summary ?? "recorded the list", warnings: change.warnings(namingForeignKeys: true))
   }
 
+  /// Authorizes, proves and records the current user key, before a former one is removed. A key
+  /// that works is thus on record at every moment, also for other operators' runs.
+  private func authorizeCurrentKey(_ context: StepContext) async throws(ForgeError) {
+    let wanted = context.blueprint.wanted
+    let result = try await context.run(
+      .authorize(key: wanted.keys.userPublicLine, account: context.spec.ssh.login(of: node).user),
+      on: node, timeout: context.connections.queryTimeout)
+    _ = try AuthorizeReport(result, on: node.name)
+    try await context.proveLogin(to: node)
+    try await context.machines.updateMetadata(of: [node]) {
+      $0.add(userKeys: [wanted.keys.userPublicLine])
+      wanted.revocations.record(in: &$0)
+    }
+  }
+
   private func keys(
     after edit: KeyEdit?, _ context: StepContext
   ) async throws(ForgeError) -> KeysReport {
     let result = try await context.run(
-      .setKeys(account: context.spec.ssh.user, edit), on: node, timeout: context.limits.boot)
+      .setKeys(account: context.spec.ssh.login(of: node).user, edit), on: node,
+      timeout: context.limits.boot)
     return try KeysReport(result, on: node.name)
   }
 }

@@ -218,7 +218,8 @@ struct MachineStep: Step {
     }
     await machines.recordConsoleBeforeStart(of: node, uuid: domain.uuid, on: hypervisor)
     try await context.gate.start(domain, on: machines.placement[node.name])
-    let changes = MachineChange.changes(from: domain.metadata, to: context.blueprint.metadata(node))
+    let changes = MachineChange.changes(
+      from: domain.metadata, to: context.blueprint.metadata(node, comparedTo: domain.metadata))
     guard
       domain.metadata.pending.contains(.verification)
         || !changes.contains(where: { $0.need == .keys })
@@ -227,6 +228,7 @@ struct MachineStep: Step {
         .refused, "has returned with the keys of another state directory",
         on: node.name.description,
         next: [.run("adopt --identity FILE", to: "once it has booted, recover its keys")],
+        note: "it accepts the keys that it had until the next \(dcosforge: "up")",
         disposition: .final)
     }
     return .changed("defined over its kept disks")

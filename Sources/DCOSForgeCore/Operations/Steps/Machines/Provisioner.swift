@@ -34,7 +34,9 @@ final class Provisioner: Sendable {
     self.placement = placement
     self.hosts = hosts
     inventory = HypervisorInventory(blueprint, context: context)
-    seeds = CloudInit(blueprint.wanted.spec, keys: blueprint.wanted.keys)
+    seeds = CloudInit(
+      blueprint.wanted.spec, keys: blueprint.wanted.keys,
+      otherUserKeys: blueprint.wanted.otherUserKeys)
   }
 
   private var identity: ClusterIdentity { blueprint.identity }
@@ -328,6 +330,8 @@ extension VMMetadata {
       || agentID != old.agentID
       || !toggledStates.isDisjoint(with: [.reimage, .recovery])
       || parts != old.parts || cancelsReplacement
+      || userKeys != old.userKeys || revokedKeys != old.revokedKeys
+      || nextHostKey != old.nextHostKey
       || !clearedStates.isDisjoint(with: [.disks, .verification, .blank])
   }
 }

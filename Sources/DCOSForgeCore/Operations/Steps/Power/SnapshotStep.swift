@@ -20,9 +20,20 @@ struct SnapshotStep: Step {
     let vms = context.blueprint.identity.owned(among: domains)
     let byNode = Dictionary(vms.map { ($0.metadata.node, $0) }) { first, _ in first }
     let nodes = context.spec.nodes.filter { byNode[$0.name] != nil }
-    let results = await context.connections.onEach(nodes, atOnce: Self.atOnce) {
-      (node) async throws(ForgeError) in
-      if let vm = byNode[node.name] { try await run(on: vm, context) }
+    // A revert erases the revoked keys from a VM's metadata until they are recorded again. One VM
+    // goes first, so that some VM has them whenever the run is killed.
+    let revocations = context.blueprint.wanted.revocations
+    let firstCount = action == .revert && !revocations.revoked.isEmpty ? 1 : 0
+    if firstCount > 0 {
+      try await context.machines.updateMetadata(of: nodes) { revocations.record(in: &$0) }
+    }
+    var results: [NodeName: Result<Void, ForgeError>] = [:]
+    for batch in [nodes.prefix(firstCount), nodes.dropFirst(firstCount)] {
+      let finished = await context.connections.onEach(Array(batch), atOnce: Self.atOnce) {
+        (node) async throws(ForgeError) in
+        if let vm = byNode[node.name] { try await run(on: vm, context) }
+      }
+      results.merge(finished) { $1 }
     }
     for node in nodes {
       guard case .failure(var error)? = results[node.name] else { continue }

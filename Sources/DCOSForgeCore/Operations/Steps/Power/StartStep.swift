@@ -84,7 +84,9 @@ struct StartStep: Step {
     var domain = wanted
     domain.metadata = vm.metadata
     domain.metadata.parts = wanted.metadata.parts
-    domain.metadata.parts[.image] = vm.metadata.parts[.image]
+    for part in [MachinePart.image, .userKey, .hostKey] {
+      domain.metadata.parts[part] = vm.metadata.parts[part]
+    }
     domain.metadata.preserveLiveSettings(of: vm.metadata)
     if node.role != .bootstrap { domain.metadata.pending.insert(.rejoin) }
     if changes.contains(where: \.needsFileSystemChange) {

@@ -1,6 +1,6 @@
 import ForgeClusterAccess
 package import ForgeEngine
-import ForgeKeys
+package import ForgeKeys
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
@@ -8,27 +8,28 @@ import ForgePorts
 package import ForgeState
 import ForgeSupport
 
-/// The `adopt` command, which rebuilds a lost state directory from the VMs' metadata and the nodes.
+/// The `adopt` command, which fills a state directory from the VMs' metadata and the nodes.
 /// It saves a node's host key, authorizes the user key, and then records that key in the metadata.
 /// This order lets the next run finish an interrupted one.
 package struct Adopt: Sendable {
   private let spec: ClusterSpec
   private let stateDirectory: StateDirectory
   private let context: ForgeContext
-  private let hasIdentity: Bool
+  private let identityKey: KeyPair?
+  private var hasIdentity: Bool { identityKey != nil }
 
   private static let taskTimeout = Duration.seconds(30)
   /// The size limit of a downloaded private host key, in bytes.
   private static let keySizeLimit = 16 * 1024
 
-  /// Creates the command. `hasIdentity` means that the shell logs in with the `--identity` key.
+  /// Creates the command. `identity` is the `--identity` key, with which the shell logs in.
   package init(
-    _ spec: ClusterSpec, stateDirectory: StateDirectory, context: ForgeContext, hasIdentity: Bool
+    _ spec: ClusterSpec, stateDirectory: StateDirectory, context: ForgeContext, identity: KeyPair?
   ) {
     self.spec = spec
     self.stateDirectory = stateDirectory
     self.context = context
-    self.hasIdentity = hasIdentity
+    identityKey = identity
   }
 
   package struct Prepared: Sendable {
@@ -53,6 +54,7 @@ package struct Adopt: Sendable {
     var acceptsUserKey: Bool
 
     var isIncomplete: Bool { record.disposableDiskReason != nil }
+    var nextHostKey: [UInt8]? { metadata.nextHostKey.flatMap(HostKey.publicKey) }
     var fingerprint: String { hostKey.map(HostKey.fingerprint(of:)) ?? "unknown" }
 
     var adoptionReason: String? {
@@ -63,7 +65,7 @@ package struct Adopt: Sendable {
       let reasons =
         (isInStateDirectory
           ? [] : ["generation \(metadata.generation), host key \(fingerprint) is missing locally"])
-        + (acceptsUserKey ? [] : ["the VM's metadata records a different user key"])
+        + (acceptsUserKey ? [] : ["the VM does not accept the user key yet"])
       return reasons.isEmpty ? nil : reasons.joined(separator: "; ")
     }
   }
@@ -88,8 +90,16 @@ package struct Adopt: Sendable {
         next: [.edit("check cluster and hypervisor.uri in the cluster file"), .run("up")],
         disposition: .final)
     }
-    let stored = try stateDirectory.readKeys(for: spec).all
+    var stored = try stateDirectory.readKeys(for: spec).all
     if !isDryRun, let fault = stored.faults.min(by: { $0.key < $1.key })?.value { throw fault }
+    if let comment = commentOfNewUserKey(stored, identity.owned(among: domains).map(\.metadata)) {
+      if isDryRun {
+        stored.userPublicLine = ""
+      } else {
+        try stateDirectory.replaceUserKey(comment: comment)
+        stored = try stateDirectory.readKeys(for: spec).all
+      }
+    }
     let machines = spec.nodes.compactMap { machine(of: $0, identity, domains, stored) }
     let unadopted = machines.filter { $0.adoptionReason != nil }
     guard
@@ -122,6 +132,21 @@ package struct Adopt: Sendable {
     }
     let plan = Plan(steps: steps, warnings: warnings(identity, domains, keys))
     return Prepared(plan: plan, userLine: keys.userPublicLine, machines: machines, kept: kept)
+  }
+
+  /// Returns the comment for a new user key, if the present one is revoked or not in use yet. The
+  /// comment ties the key to the identity, so that both are revoked together.
+  private func commentOfNewUserKey(_ keys: ClusterKeys, _ vms: [VMMetadata]) -> String? {
+    guard !vms.isEmpty, let identity = identityKey.flatMap({ AuthorizedKey($0.publicLine) }),
+      let own = AuthorizedKey(keys.userPublicLine)
+    else { return nil }
+    let isListed = spec.ssh.authorizedKeys.contains { AuthorizedKey($0)?.blob == identity.blob }
+    let sponsor =
+      identity.isUserKey(of: spec.name) && !isListed ? identity.sponsor : identity.fingerprint
+    let isInUse = vms.contains { $0.records(userKey: own.line) }
+    guard own.isRevoked(by: Set(vms.flatMap(\.revokedKeys))) || !isInUse && own.sponsor != sponsor
+    else { return nil }
+    return AuthorizedKey.userKeyComment(of: spec.name, sponsor: sponsor)
   }
 
   /// Returns the latest generation of each node with disks but no VM, if not already recorded.
@@ -159,9 +184,13 @@ package struct Adopt: Sendable {
     var machine = Machine(
       node: atRecordedAddress, record: record, metadata: metadata, hostKey: hostKey,
       isInStateDirectory: host.generation == metadata.generation,
-      acceptsUserKey: metadata.parts[.userKey] == Blueprint.userKeyPart(keys.userPublicLine))
+      acceptsUserKey: hasIdentity
+        ? metadata.records(userKey: keys.userPublicLine) : keys.hasUserKey(of: metadata))
     if !machine.isIncomplete {
-      machine.isInStateDirectory = machine.isInStateDirectory && host.key.publicBytes == hostKey
+      let held = [host.key.publicBytes, host.next?.publicBytes]
+      machine.isInStateDirectory =
+        machine.isInStateDirectory && keys.hasHostKey(of: metadata)
+        && machine.nextHostKey.map { held.contains($0) } != false
     }
     return machine
   }
@@ -268,12 +297,18 @@ package struct Adopt: Sendable {
         next: [.external(.provideFile, "restore the cluster's state directory"), .wipe("\(name)")],
         disposition: .final)
     }
+    var machine = machine
     do throws(ForgeError) {
-      var done = ["generation \(machine.metadata.generation), host key \(machine.fingerprint)"]
       if !machine.isInStateDirectory {
         let key = try await hostKey(of: machine, connections)
+        if key.publicKey == machine.nextHostKey {
+          machine.hostKey = key.publicKey
+          machine.metadata.parts[.hostKey] = machine.metadata.nextHostKey.take()
+          try await record(machine.metadata, of: machine)
+        }
         try stateDirectory.adopt(key, of: name, generation: machine.metadata.generation)
       }
+      var done = ["generation \(machine.metadata.generation), host key \(machine.fingerprint)"]
       if !machine.acceptsUserKey {
         done.append(try await authorize(userLine, on: machine, connections))
       }
@@ -288,7 +323,7 @@ package struct Adopt: Sendable {
   ) async throws(ForgeError) -> KeyPair {
     let name = machine.node.name
     if let kept = stateDirectory.hostKey(of: name, generation: machine.metadata.generation),
-      kept.publicKey == machine.hostKey
+      kept.publicKey == machine.hostKey, machine.nextHostKey == nil
     {
       return kept
     }
@@ -297,7 +332,9 @@ package struct Adopt: Sendable {
         HostKey.privatePath, limit: Self.keySizeLimit, timeout: Self.taskTimeout)
     }
     let text = String(decoding: bytes, as: UTF8.self)
-    guard let key = try? KeyPair(privateKeyFile: text), key.publicKey == machine.hostKey else {
+    guard let key = try? KeyPair(privateKeyFile: text),
+      [machine.hostKey, machine.nextHostKey].contains(key.publicKey)
+    else {
       throw ForgeError(
         .refused, "the host key file does not match the VM's metadata", on: name.description,
         observed: "\(HostKey.privatePath), expected \(machine.fingerprint)",
@@ -312,15 +349,24 @@ package struct Adopt: Sendable {
   private func authorize(
     _ line: String, on machine: Machine, _ connections: NodeConnections
   ) async throws(ForgeError) -> String {
+    let account = spec.ssh.login(of: machine.node).user
+    let listing = try await connections.run(
+      .setKeys(account: account, nil), on: machine.node, timeout: Self.taskTimeout)
     let result = try await connections.run(
-      .authorize(key: line, account: spec.ssh.login(of: machine.node).user), on: machine.node,
-      timeout: Self.taskTimeout)
+      .authorize(key: line, account: account), on: machine.node, timeout: Self.taskTimeout)
     let report = try AuthorizeReport(result, on: machine.node.name)
     var metadata = machine.metadata
-    metadata.parts[.userKey] = Blueprint.userKeyPart(line)
+    // The metadata has only a digest of a cluster's only user key, so its line comes from the node.
+    let recorded = try KeysReport(listing, on: machine.node.name).file.filter(metadata.records)
+    metadata.add(userKeys: recorded + [line])
+    metadata.parts[.userKey] = Blueprint.userKeyPart(metadata.userKeys)
+    try await record(metadata, of: machine)
+    return report.isNew ? "user key authorized" : "user key already authorized"
+  }
+
+  private func record(_ metadata: VMMetadata, of machine: Machine) async throws(ForgeError) {
     try await context.hypervisors.named(machine.record.hypervisor).setMetadata(
       metadata, uuid: machine.record.uuid)
-    return report.isNew ? "user key authorized" : "user key already authorized"
   }
 
   // MARK: Errors
@@ -354,10 +400,14 @@ extension Adopt.Prepared {
     var keys = ClusterKeys(userPublicLine: userLine, hosts: [:])
     for machine in machines {
       guard let key = machine.hostKey else { continue }
-      keys.hosts[machine.node.name] = ClusterKeys.Host(
-        key: .init(privateText: "", publicLine: HostKey.line(of: key), publicBytes: key),
-        generation: machine.metadata.generation)
+      var host = ClusterKeys.Host(key: publicPart(key), generation: machine.metadata.generation)
+      host.next = machine.nextHostKey.map(publicPart)
+      keys.hosts[machine.node.name] = host
     }
     return keys
+  }
+
+  private func publicPart(_ key: [UInt8]) -> ClusterKeys.HostKey {
+    .init(privateText: "", publicLine: HostKey.line(of: key), publicBytes: key)
   }
 }

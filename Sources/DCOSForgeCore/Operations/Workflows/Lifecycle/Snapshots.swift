@@ -46,21 +46,25 @@ package struct Snapshots: Sendable {
       let start = try await finish(.start)
       return report.status == .success ? start : report
     }.check()
-    try await updateKeys(name, delegate)
+    try await updateKeys(name, to: wanted, delegate)
   }
 
   package func restore(_ name: String, delegate: some RunDelegate) async throws {
-    try await PlanRunner(context, delegate).run(try await prepare(.restore, name)).check()
-    let key = Blueprint.userKeyPart(wanted.keys.userPublicLine)
+    let prepared = try await prepare(.restore, name)
+    try await PlanRunner(context, delegate).run(prepared).check()
     let vms = ClusterIdentity(wanted.spec).owned(among: try await context.hypervisors.domains())
-    guard vms.contains(where: { $0.metadata.parts[.userKey] != key }) else {
-      return try await updateKeys(name, delegate)
+      .map(\.metadata)
+    if vms.allSatisfy(wanted.keys.hasUserKey) {
+      var current = wanted
+      current.keys = wanted.keys.reinstatingHostKeys(of: vms)
+      current.otherUserKeys = prepared.blueprint.wanted.otherUserKeys
+      return try await updateKeys(name, to: current, delegate)
     }
     throw ForgeError(
-      .refused, "was restored, but with the user key of an earlier state directory",
+      .refused, "was restored, but to a time before this state directory was adopted",
       on: wanted.spec.name,
       next: [.run("adopt --identity FILE", to: "once the VMs have booted, adopt them")],
-      note: "they accept the snapshot's ssh.authorized_keys until the next \(dcosforge: "up")")
+      note: "they accept the snapshot's keys until the next \(dcosforge: "up")")
   }
 
   package func awaitHealth(
@@ -68,7 +72,10 @@ package struct Snapshots: Sendable {
   )
     async throws(ForgeError) -> ClusterHealth
   {
-    var wait = Wait(wanted.spec, keys: wanted.keys, context: context)
+    var keys = wanted.keys
+    // A restore that was resumed has given the nodes their host keys back by now.
+    keys.missing = [:]
+    var wait = Wait(wanted.spec, keys: keys, context: context)
     wait.holdsLock = true
     return try await wait.until(.healthy, within: limit, seen: seen)
   }
@@ -78,8 +85,11 @@ package struct Snapshots: Sendable {
     try await PlanRunner(context, delegate).run(try await prepare(.delete, name)).check()
   }
 
-  private func updateKeys(_ name: String, _ delegate: some RunDelegate) async throws {
-    let prepared = try await prepare(.updateKeys, name)
+  private func updateKeys(_ name: String, to wanted: WantedCluster, _ delegate: some RunDelegate)
+    async throws
+  {
+    let request = Request(.snapshot(.updateKeys, name: name))
+    let prepared = try await Workflow(request, wanted, context: context).prepare()
     guard !prepared.plan.steps.isEmpty else { return }
     try await PlanRunner(context, delegate).run(prepared).check()
   }

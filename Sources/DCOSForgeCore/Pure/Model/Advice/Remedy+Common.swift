@@ -23,7 +23,7 @@ extension Remedy {
   package static let missingKeyRemedies: [Remedy] = [
     .external(.changeArguments, "run as the user who created the cluster"), selectStateDirectory,
     renameCluster,
-    .run("adopt --identity FILE", to: "if it is yours and its state directory is lost"),
+    .run("adopt --identity FILE", to: "if ssh.authorized_keys lists a key of yours"),
   ]
 
   /// Returns the remedy for a VM that never accepted a login, as cloud-init does not run twice.

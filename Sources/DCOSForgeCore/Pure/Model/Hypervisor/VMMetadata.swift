@@ -46,8 +46,14 @@ package struct VMMetadata: Hashable, Sendable {
   package var keptSerials: [String] = []
   /// The fingerprint and comment of each authorized SSH key. dcosforge up to 0.1.0 recorded none.
   package var keyLabels: [String] = []
-  /// The fingerprints of keys that left `ssh.authorized_keys`. dcosforge up to 0.2.0 recorded none.
+  /// The fingerprints of keys that left `ssh.authorized_keys`, and of revoked user keys. dcosforge
+  /// up to 0.2.0 recorded none.
   package var revokedKeys: Set<String> = []
+  /// The public lines of the state directories' user keys that the node accepts. It is empty for a
+  /// cluster's only key, which ``MachinePart/userKey`` identifies.
+  package var userKeys: [String] = []
+  /// The line of a host key that the node may already present in place of the recorded one.
+  package var nextHostKey: String?
 
   /// Copies from `former` the settings that only a step inside the node can change.
   package mutating func preserveLiveSettings(of former: VMMetadata) {
@@ -171,6 +177,7 @@ package enum MachinePart: String, CaseIterable, Sendable {
   case region
   /// The SSH login, as `USER:PORT DIGEST`, where the digest covers the authorized keys.
   case login
+  /// A digest of the user keys that the node accepts.
   case userKey = "user-key"
   case hostKey = "host-key"
 }

@@ -56,7 +56,35 @@ package struct AuthorizedKey: Hashable, Sendable {
     let name = words.unicodeScalars.prefix(80).filter {
       ![.control, .format, .unassigned].contains($0.properties.generalCategory)
     }
-    return HostKey.fingerprint(ofBlob: Array(Data(base64Encoded: blob) ?? Data()))
-      + (name.isEmpty ? "" : " " + String(String.UnicodeScalarView(name)))
+    return fingerprint + (name.isEmpty ? "" : " " + String(String.UnicodeScalarView(name)))
+  }
+
+  package var fingerprint: String {
+    HostKey.fingerprint(ofBlob: Array(Data(base64Encoded: blob) ?? Data()))
+  }
+}
+
+/// The user key of a state directory has the comment `dcosforge-CLUSTER`, followed by
+/// `via FINGERPRINT` if `adopt` authorized it by logging in with that key.
+extension AuthorizedKey {
+  package static func userKeyComment(of cluster: String, sponsor: String? = nil) -> String {
+    "dcosforge-\(cluster)" + (sponsor.map { " via \($0)" } ?? "")
+  }
+
+  private var commentWords: [Substring] { comment.split(whereSeparator: \.isWhitespace) }
+
+  package func isUserKey(of cluster: String) -> Bool {
+    commentWords.first.map(String.init) == Self.userKeyComment(of: cluster)
+  }
+
+  /// The fingerprint of the key through which this user key was authorized.
+  package var sponsor: String? {
+    let words = commentWords
+    return words.count == 3 && words[1] == "via" ? String(words[2]) : nil
+  }
+
+  /// Returns whether this user key or its sponsor is among the revoked fingerprints.
+  package func isRevoked(by fingerprints: Set<String>) -> Bool {
+    fingerprints.contains(fingerprint) || sponsor.map(fingerprints.contains) == true
   }
 }

@@ -3,6 +3,8 @@ package struct ClusterKeys: Hashable, Sendable {
   package struct Host: Hashable, Sendable {
     package var key: HostKey
     package var generation: Int
+    /// The key that is replacing `key`. Until that is recorded, the node may present either.
+    package var next: HostKey?
 
     package init(key: HostKey, generation: Int) {
       self.key = key
@@ -25,8 +27,10 @@ package struct ClusterKeys: Hashable, Sendable {
     }
   }
 
-  /// The public line of the cluster's user key, which can log in to every node.
+  /// The public line of the state directory's user key, which can log in to every node.
   package var userPublicLine: String
+  /// The public lines of its earlier user keys, which a snapshot or a kept disk may still accept.
+  package var formerUserLines: [String] = []
   package var hosts: [NodeName: Host]
   /// The error for each node whose stored key is unusable, and that is therefore not in `hosts`.
   package var faults: [NodeName: ForgeError] = [:]
@@ -47,10 +51,12 @@ package struct ClusterKeys: Hashable, Sendable {
       return NodeEndpoint(node: node.name, address: node.address, login: login)
     }
     let login = ssh.login(of: node)
-    return (node.existing?.hostKey ?? hosts[node.name]?.key.publicBytes).map {
+    var endpoint = (node.existing?.hostKey ?? hosts[node.name]?.key.publicBytes).map {
       NodeEndpoint(
         node: node.name, address: node.address, port: login.port, user: login.user, hostKey: $0)
     }
+    endpoint?.nextHostKey = hosts[node.name]?.next?.publicBytes
+    return endpoint
   }
 }
 
@@ -65,7 +71,7 @@ extension ClusterKeys {
   package func missingHostKey(of node: NodeName) -> ForgeError {
     ForgeError(
       .unreachable, "the state directory does not have the node's host key", on: "\(node)",
-      observed: "looked in \(directory); the VM may have been created from another copy of it",
+      observed: "looked in \(directory); another operator may have replaced the VM or the key",
       next: [.selectStateDirectory, .run("adopt", to: "recover the key from the VM")],
       disposition: .final, code: .keysMissing)
   }

@@ -7,6 +7,10 @@ package struct NodeEndpoint: Hashable, Sendable {
   package var user: String
   /// The public Ed25519 key (32 bytes).
   package var hostKey: [UInt8]
+  /// The key that the node may present instead, while its host key is being replaced.
+  package var nextHostKey: [UInt8]?
+  /// Whether the login may fall back to the state directory's former user keys.
+  package var allowsFormerKeys = true
   /// A local socket that is forwarded to the node's sshd, or nil to connect directly.
   package var socket: String?
   /// The SSH settings of an imported node, which replace the address, port, user and host key.
@@ -24,4 +28,6 @@ package struct NodeEndpoint: Hashable, Sendable {
     self.init(node: node, address: address, port: 0, user: "", hostKey: [])
     self.login = login
   }
+
+  package func isIdentified(by key: [UInt8]) -> Bool { key == hostKey || key == nextHostKey }
 }

@@ -63,6 +63,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case reachable
   /// The update of a VM's keys to `ssh.authorized_keys`, which revokes those removed from it.
   case authorizedKeys = "authorized-keys"
+  /// The replacement of a VM's SSH host key.
+  case hostKey = "host-key"
   /// The update of a VM's network configuration to `network.resolvers`.
   case resolvers = "set-resolvers"
   /// The formatting and mounting of data disks, and the growth of file systems to fill disks.

@@ -32,6 +32,7 @@ package enum StepAction: Hashable, Sendable {
   /// With `isAssumedInstalled`, the step verifies the metadata's claim that DC/OS is installed.
   case reachable(NodeName, isAssumedInstalled: Bool = false)
   case authorizedKeys(NodeName)
+  case hostKey(NodeName)
   case resolvers(NodeName)
   case disks(NodeName)
   case autostart(on: String)
@@ -126,6 +127,7 @@ package enum StepAction: Hashable, Sendable {
     case .start(let node, _): StepID(.start, node)
     case .reachable(let node, _): StepID(.reachable, node)
     case .authorizedKeys(let node): StepID(.authorizedKeys, node)
+    case .hostKey(let node): StepID(.hostKey, node)
     case .resolvers(let node): StepID(.resolvers, node)
     case .disks(let node): StepID(.disks, node)
     case .autostart(let host): StepID(.autostart, on: host)

@@ -135,6 +135,9 @@ package enum StepCatalog {
       .authorizedKeys, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(1),
       limit: \.boot, requires: [.step(.reachable)]),
     StepRow(
+      .hostKey, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(1),
+      limit: \.boot, requires: [.step(.reachable), .step(.authorizedKeys)]),
+    StepRow(
       .resolvers, .each(.nodes), stage: .machines, retry: .node, typicalDuration: .seconds(1),
       limit: \.boot, requires: [.step(.reachable)]),
     StepRow(

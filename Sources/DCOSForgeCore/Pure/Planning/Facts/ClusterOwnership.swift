@@ -9,7 +9,6 @@ package struct ClusterOwnership: Sendable {
   package let vms: [(record: DomainRecord, metadata: VMMetadata)]
   /// The VMs' metadata or, if no VM exists, the copies stored with the kept disks.
   private let vmMetadata: [VMMetadata]
-  private var userKey: String
 
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, domains: [DomainRecord], keptDisks: [KeptDisk] = []
@@ -18,24 +17,17 @@ package struct ClusterOwnership: Sendable {
     self.keys = keys
     vms = ClusterIdentity(spec).owned(among: domains)
     vmMetadata = vms.isEmpty ? keptDisks.compactMap(\.metadata) : vms.map(\.metadata)
-    userKey = Blueprint.userKeyPart(keys.userPublicLine)
   }
 
   package func with(_ keys: ClusterKeys) -> ClusterOwnership {
     var ownership = self
     ownership.keys = keys
-    ownership.userKey = Blueprint.userKeyPart(keys.userPublicLine)
     return ownership
   }
 
-  private func hasUserKey(of metadata: VMMetadata) -> Bool { metadata.parts[.userKey] == userKey }
+  private func hasUserKey(of metadata: VMMetadata) -> Bool { keys.hasUserKey(of: metadata) }
 
-  private func hasHostKey(of metadata: VMMetadata) -> Bool {
-    keys.hosts[metadata.node].map {
-      HostKey.line(of: $0.key.publicBytes) == metadata.parts[.hostKey]
-    }
-      ?? false
-  }
+  private func hasHostKey(of metadata: VMMetadata) -> Bool { keys.hasHostKey(of: metadata) }
 
   private var hasAnyKey: Bool { vmMetadata.contains { hasUserKey(of: $0) || hasHostKey(of: $0) } }
 
@@ -100,7 +92,7 @@ package struct ClusterOwnership: Sendable {
   }
 
   /// The error for each node that these keys cannot log in to. A different user key alone is not an
-  /// error, because `adopt` leaves the previous key authorized.
+  /// error, because `adopt` up to 0.5.0 did not record the previous key.
   package var inaccessibleNodes: [NodeName: ForgeError] {
     var errors: [NodeName: ForgeError] = [:]
     for (record, metadata) in vms where record.disposableDiskReason == nil {

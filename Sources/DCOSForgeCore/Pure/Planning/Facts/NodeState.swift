@@ -170,7 +170,8 @@ struct NodeState {
 
   func reimageChanges(to blueprint: Blueprint) -> [MachineChange] {
     reimagedVM.map {
-      MachineChange.changes(from: $0.metadata, to: blueprint.metadata(node))
+      MachineChange.changes(
+        from: $0.metadata, to: blueprint.metadata(node, comparedTo: $0.metadata))
     } ?? []
   }
 

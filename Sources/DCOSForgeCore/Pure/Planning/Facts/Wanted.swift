@@ -23,6 +23,8 @@ package struct WantedCluster: Hashable, Sendable {
   /// The bootstrap node's record of the installer that it last ran, if the file is missing.
   var recordedInstaller: String?
   package var revocations = Revocations()
+  /// The public lines of the user keys of the other operators' state directories, sorted.
+  package var otherUserKeys: [String] = []
 
   package init(
     spec: ClusterSpec, keys: ClusterKeys, image: LocalArtifact, installer: LocalArtifact,

@@ -82,6 +82,9 @@ struct Guards {
     case .power(.restart, let nodes),
       .power(.stop, let nodes) where !includesAllVMs(nodes) && !masters(among: nodes).isEmpty:
       nodes.compactMap { missing[$0] }.first
+    // An unfinished restore may have reverted some VMs to the host keys from before a rotation.
+    case .snapshot(.restore, _)
+    where inventory.owned.contains(where: { $0.metadata.pendingSnapshotRestore != nil }): nil
     case .snapshot(.create, _), .snapshot(.restore, _): missing.min { $0.key < $1.key }?.value
     default: nil
     }

@@ -1,6 +1,7 @@
 /// The commands that lock the cluster, with the kinds of step that each may run.
 package enum Command: String, CaseIterable, Sendable {
-  case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy, adopt, backup
+  case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy, adopt, backup,
+    keys
 
   /// What a command does if the state directory has none of the VMs' keys.
   package enum WithoutKeys: Sendable {
@@ -11,7 +12,7 @@ package enum Command: String, CaseIterable, Sendable {
     switch self {
     case .backup, .restore: .refuses
     case .wipe, .stop, .start, .restart, .snapshot, .disks, .destroy: .warns
-    case .up, .repair, .adopt: .leavesItToThePlan
+    case .up, .repair, .adopt, .keys: .leavesItToThePlan
     }
   }
 
@@ -19,7 +20,7 @@ package enum Command: String, CaseIterable, Sendable {
     switch self {
     case .adopt: false
     case .up, .wipe, .repair, .stop, .start, .restart, .restore, .snapshot, .disks, .destroy,
-      .backup:
+      .backup, .keys:
       true
     }
   }
@@ -67,8 +68,9 @@ package enum Command: String, CaseIterable, Sendable {
     case .snapshot:
       [
         .network, .pool, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot, .start,
-        .reachable, .authorizedKeys, .filter,
+        .reachable, .authorizedKeys, .hostKey, .filter,
       ]
+    case .keys: [.authorizedKeys, .hostKey]
     case .disks: [.deleteDisks]
     case .destroy: [.destroy]
     case .adopt: [.adopt]

@@ -65,9 +65,9 @@ extension Blueprint {
   /// Its name contains a digest of all its inputs, so any change to them selects a new layer. All
   /// nodes except the bootstrap node have the same prerequisites, and share a layer.
   ///
-  /// The disk size is an input because cloud-init grows the file system to it. The login, resolvers
-  /// and domain are inputs because they remain on the disk. DC/OS's configuration is not an input,
-  /// because the unpacked packages contain none of it.
+  /// The disk size is an input because cloud-init grows the file system to it. The SSH keys,
+  /// resolvers and domain are inputs because they remain on the disk. DC/OS's configuration is not
+  /// an input, because the unpacked packages contain none of it.
   package func layer(_ node: NodeSpec, staged: Bool = false) -> PreparedLayer {
     let made = metadata(node).parts
     let parts = [.image, .boot, .disk, .range, .resolvers, .domain, .login].map { made[$0] ?? "" }
@@ -75,7 +75,7 @@ extension Blueprint {
     if preparation.role != .bootstrap { preparation.role = .agent }
     let scripts =
       [NodeTask.prepare(preparation), .seal].map(\.script) + (staged ? ["staged"] : [])
-    let key = Self.digest(parts + [wanted.keys.userPublicLine, baseVolume.name] + scripts)
+    let key = Self.digest(parts + wanted.userKeys + [baseVolume.name] + scripts)
     return PreparedLayer(key: Self.short(key), capacity: node.size.disk, over: baseVolume)
   }
 

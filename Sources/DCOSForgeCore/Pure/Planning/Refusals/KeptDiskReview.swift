@@ -25,8 +25,13 @@ struct KeptDiskReview {
     // Take the SSH keys from the seed image only if its host key differs from the current one. If
     // the host keys match, `adopt` may have recovered that key and authorized a newer user key.
     if metadata.parts[.hostKey] != HostKey.line(of: seed.hostKey) {
+      // A rotation does not rewrite the seed image.
+      if !blueprint.wanted.keys.formerUserLines.isEmpty {
+        metadata.nextHostKey = metadata.parts[.hostKey]
+      }
       metadata.parts[.hostKey] = HostKey.line(of: seed.hostKey)
-      metadata.parts[.userKey] = Blueprint.userKeyPart(seed.userPublicLine)
+      metadata.parts[.userKey] = Blueprint.userKeyPart([seed.userPublicLine])
+      metadata.userKeys = []
     }
     return metadata
   }
@@ -42,6 +47,8 @@ struct KeptDiskReview {
     let former = current ?? formerMetadata(of: node)
     metadata.parts[.hostKey] = former?.parts[.hostKey]
     metadata.parts[.userKey] = former?.parts[.userKey] ?? metadata.parts[.userKey]
+    metadata.userKeys = former?.userKeys ?? metadata.userKeys
+    metadata.nextHostKey = former?.nextHostKey
     metadata.agentID = former?.agentID
     metadata.replacedDisk = former?.replacedDisk
     metadata.pending.formUnion(former?.pending.intersection([.blank, .gone]) ?? [])

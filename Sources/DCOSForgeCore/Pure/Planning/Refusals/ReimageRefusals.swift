@@ -28,7 +28,8 @@ struct ReimageRefusals {
         || vm.metadata.hasCompletedFirstBoot && !vm.metadata.pending.contains(.disks)
     else { return refused("its VM or its disks are not set up", [.run("up")]) }
     if let refusal = absence.unrecordedWipeRefusal(nodeState) { return refusal }
-    let changes = vm.metadata.changes(preventingReimageTo: blueprint.metadata(node))
+    let changes = vm.metadata.changes(
+      preventingReimageTo: blueprint.metadata(node, comparedTo: vm.metadata))
     if !changes.isEmpty, !inventory.transition(node).createsVM {
       let lacksKeys = changes.contains { $0.need == .keys }
       return refused(
@@ -82,11 +83,12 @@ struct ReimageRefusals {
   }
 
   func offeringReimage(in remedies: [Remedy], _ nodeState: NodeState) -> [Remedy] {
-    let wanted = blueprint.metadata(nodeState.node)
     // Saving the agent's checkpoint needs an SSH login.
     guard let metadata = nodeState.vm?.metadata,
       nodeState.facts != nil || nodeState.vm?.record.state != .running,
-      metadata.changes(preventingReimageTo: wanted).isEmpty
+      metadata.changes(
+        preventingReimageTo: blueprint.metadata(nodeState.node, comparedTo: metadata)
+      ).isEmpty
     else { return remedies }
     return remedies.keepingDataDisks(of: nodeState.node)
   }

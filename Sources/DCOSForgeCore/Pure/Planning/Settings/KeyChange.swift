@@ -50,6 +50,19 @@ package struct KeyChange: Sendable {
     }
   }
 
+  /// Adds the edits that leave the node, of the user keys in `present`, with those in `wanted`.
+  fileprivate mutating func replaceUserKeys(_ present: [AuthorizedKey], by wanted: [AuthorizedKey])
+  {
+    for key in present where !wanted.contains(where: { $0.blob == key.blob }) {
+      edit.remove.append(key.blob)
+      actions.append("revoke " + key.label)
+    }
+    for key in wanted where !present.contains(where: { $0.blob == key.blob }) {
+      edit.append.append(key.line)
+      actions.append("add " + key.label)
+    }
+  }
+
   private static func isCopy(_ present: AuthorizedKey, of listed: AuthorizedKey) -> Bool {
     present == listed || present.line == listed.seedLine
   }
@@ -69,17 +82,38 @@ package struct KeyChange: Sendable {
 }
 
 extension Blueprint {
-  package func keyChange(_ found: KeysReport, metadata: VMMetadata) -> KeyChange {
-    let installed = [found.seed, found.seed.map(AuthorizedKey.listedLine)].first { seed in
-      seed.count > 1
-        && metadata.parts[.login] == Self.loginPart(wanted.spec.ssh, keys: Array(seed.dropFirst()))
+  /// Returns the change to a node's keys. An existing machine, which has no `metadata`, only loses
+  /// revoked user keys.
+  package func keyChange(_ found: KeysReport, metadata: VMMetadata?) -> KeyChange {
+    let own = AuthorizedKey(wanted.keys.userPublicLine)?.blob ?? ""
+    let listed = metadata == nil ? [] : listedKeys
+    let known = wanted.userKeys + wanted.keys.formerUserLines + (metadata?.userKeys ?? [])
+    let knownBlobs = Set(known.compactMap { AuthorizedKey($0)?.blob })
+    let listedBlobs = Set(listed.map(\.blob))
+    func userKey(in line: String) -> AuthorizedKey? {
+      guard let key = AuthorizedKey(line), !listedBlobs.contains(key.blob) else { return nil }
+      return key.isUserKey(of: spec.name) || knownBlobs.contains(key.blob) ? key : nil
     }
-    var report = found
-    report.seed = installed ?? found.seed
-    return KeyChange(
-      listed: listedKeys, own: AuthorizedKey(wanted.keys.userPublicLine)?.blob ?? "",
-      found: report,
-      isSeedInstalled: installed != nil)
+    func others(_ lines: some Sequence<String>) -> [String] {
+      lines.filter { userKey(in: $0) == nil }
+    }
+    let seed: [String] =
+      metadata == nil ? [] : Array(found.seed.prefix(1)) + others(found.seed.dropFirst())
+    let installed = [seed, seed.map(AuthorizedKey.listedLine)].first { seed in
+      seed.count > 1
+        && metadata?.parts[.login] == Self.loginPart(wanted.spec.ssh, keys: Array(seed.dropFirst()))
+    }
+    var report = KeysReport(file: others(found.file), seed: installed ?? seed)
+    report.added = found.added.map { others($0) }
+    var change = KeyChange(
+      listed: listed, own: own, found: report, isSeedInstalled: installed != nil)
+    let present = found.file.compactMap(userKey).filter { $0.blob != own }
+    let staying =
+      metadata == nil
+      ? present.filter { request.command != .keys && !$0.isRevoked(by: wanted.revocations.revoked) }
+      : wanted.otherUserKeys.compactMap(AuthorizedKey.init)
+    change.replaceUserKeys(present, by: staying)
+    return change
   }
 
   /// A summary of the keys that the seed image lacks, which a new disk gets after its first boot.
@@ -92,8 +126,8 @@ extension Blueprint {
       !metadata.keyLabels.isEmpty
         || metadata.parts[.login] == Self.loginPart(wanted.spec.ssh, keys: [])
     else {
-      return (keyLabels.map { "authorize \($0)" } + ["revoke keys that are no longer listed"])
-        .joined(separator: "; ")
+      let listed = keyLabels.map { "authorize \($0)" } + ["revoke keys that are no longer listed"]
+      return (listed + userKeyActions(from: metadata)).joined(separator: "; ")
     }
     func labels(_ labels: [String], notIn others: [String]) -> [String] {
       let fingerprints = Set(others.map { $0.prefix { $0 != " " } })
@@ -102,6 +136,7 @@ extension Blueprint {
     let actions =
       labels(metadata.keyLabels, notIn: keyLabels).map { "revoke \($0)" }
       + labels(keyLabels, notIn: metadata.keyLabels).map { "add \($0)" }
+      + userKeyActions(from: metadata)
     return actions.isEmpty ? "update options and comments" : actions.joined(separator: "; ")
   }
 }

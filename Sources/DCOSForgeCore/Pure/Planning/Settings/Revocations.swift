@@ -1,12 +1,13 @@
 package import ForgeModel
 
-/// The fingerprints of the keys that were removed from `ssh.authorized_keys`. Only `up` authorizes
-/// one again, because other commands often run unattended with an outdated cluster file.
+/// The fingerprints of revoked user keys, and of the keys that were removed from
+/// `ssh.authorized_keys`. Only `up` authorizes one of the latter again, because other commands often
+/// run unattended with an outdated cluster file.
 package struct Revocations: Hashable, Sendable {
   /// The keys that stay revoked, or that this run revokes.
-  package fileprivate(set) var revoked: Set<String> = []
+  package internal(set) var revoked: Set<String> = []
   package fileprivate(set) var reauthorized: Set<String> = []
-  fileprivate(set) var warnings: [String] = []
+  var warnings: [String] = []
   /// Whether the cluster file lists a revoked key. It may then also lack that key's successor.
   fileprivate var isFileOutdated = false
 
@@ -57,6 +58,7 @@ extension WantedCluster {
     }
     if own.isFileOutdated { own.revoked = recorded }
     wanted.revocations = own
+    wanted.collectUserKeys(from: vmMetadata, for: command)
     return wanted
   }
 }

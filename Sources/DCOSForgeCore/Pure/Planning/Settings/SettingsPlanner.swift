@@ -2,7 +2,7 @@ package import ForgeModel
 package import ForgeNodeProtocol
 
 /// A planner for the authorized SSH keys and DNS resolvers inside running VMs. Existing machines
-/// keep those that their owner configured.
+/// keep those that their owner configured, and lose only revoked user keys.
 struct SettingsPlanner {
   let blueprint: Blueprint
   let owned: [VM]
@@ -27,9 +27,21 @@ struct SettingsPlanner {
     }
   }
 
+  /// Returns ``steps(_:)`` and the change of a host key that was rotated while the VM was away.
+  func keySteps(_ nodeState: NodeState) -> [PlannedStep] {
+    guard let next = blueprint.wanted.keys.hosts[nodeState.node.name]?.next,
+      nodeState.vm?.metadata.parts[.hostKey] != HostKey.line(of: next.publicBytes)
+    else { return steps(nodeState) }
+    return steps(nodeState)
+      + [step(.hostKey(nodeState.node.name), reason: "its host key was rotated")]
+  }
+
   func keysReason(_ nodeState: NodeState) -> String? {
+    if nodeState.node.existing != nil {
+      return nodeState.facts?.keys.flatMap { blueprint.keyChange($0, metadata: nil).summary }
+    }
     guard var metadata = nodeState.retainedMetadata else { return nil }
-    if blueprint.wanted.revocations.leavesKeysUnchanged(metadata) { return nil }
+    if blueprint.leavesKeysUnchanged(metadata) { return nil }
     let isDue = blueprint.isDue(.login, in: metadata)
     guard let found = nodeState.facts?.keys else {
       if let keys = seedKeys[metadata.parts[.login] ?? ""] {
@@ -69,7 +81,8 @@ struct SettingsPlanner {
         texts = blueprint.keyChange(found, metadata: metadata).warnings(
           namingForeignKeys: changesKeys)
       }
-      if let other = blueprint.otherResolvers(nodeState.facts?.resolvers),
+      if nodeState.node.existing == nil,
+        let other = blueprint.otherResolvers(nodeState.facts?.resolvers),
         resolversReason(nodeState) == nil
       {
         texts.append("resolvers \(other) stay until network.resolvers changes")
@@ -89,13 +102,17 @@ struct SettingsPlanner {
   /// Returns warnings about key changes, for commands that apply them as a side effect and do not
   /// print their steps before asking for confirmation.
   func keyWarnings(on nodes: Set<NodeName>) -> [String] {
+    blueprint.wanted.revocations.warnings + listWarnings(on: nodes)
+  }
+
+  func listWarnings(on nodes: Set<NodeName>) -> [String] {
     let due = owned.map(\.metadata).filter {
       nodes.contains($0.node) && blueprint.isDue(.login, in: $0)
+        && ($0.parts[.login] != blueprint.commonParts[.login] || !blueprint.areUserKeysDue(in: $0))
     }
-    return blueprint.wanted.revocations.warnings
-      + Dictionary(grouping: due, by: blueprint.keySummary).map { summary, vmMetadata in
-        "\(vmMetadata.map(\.node.description).brief): also applies ssh.authorized_keys: \(summary)"
-      }.sorted()
+    return Dictionary(grouping: due, by: blueprint.keySummary).map { summary, vmMetadata in
+      "\(vmMetadata.map(\.node.description).brief): also applies ssh.authorized_keys: \(summary)"
+    }.sorted()
   }
 }
 
@@ -110,7 +127,8 @@ extension Plan {
 extension Blueprint {
   /// Returns whether a setting that all VMs share has changed and needs no restart to apply.
   package func isDue(_ part: MachinePart, in metadata: VMMetadata) -> Bool {
-    if part == .login, self.wanted.revocations.leavesKeysUnchanged(metadata) { return false }
+    if part == .login, areUserKeysDue(in: metadata) { return true }
+    if part == .login, leavesKeysUnchanged(metadata) { return false }
     if part == .login, !metadata.revokedKeys.isDisjoint(with: self.wanted.revocations.reauthorized)
     {
       return true
@@ -121,11 +139,17 @@ extension Blueprint {
       && MachineChange(part, made: made, wanted: wanted, role: metadata.role).need == .live
   }
 
+  fileprivate func leavesKeysUnchanged(_ metadata: VMMetadata) -> Bool {
+    wanted.revocations.leavesKeysUnchanged(metadata) && !areUserKeysDue(in: metadata)
+  }
+
   package func record(_ part: MachinePart, in metadata: inout VMMetadata) {
     guard isDue(part, in: metadata) else { return }
     metadata.parts[part] = commonParts[part]
     guard part == .login else { return }
     metadata.keyLabels = keyLabels
+    metadata.parts[.userKey] = commonParts[.userKey]
+    metadata.userKeys = recordedUserKeys
     wanted.revocations.record(in: &metadata)
   }
 
@@ -147,7 +171,7 @@ extension Blueprint {
     {
       return "to apply: network.resolvers"
     }
-    if isDue(.login, in: metadata) || wanted.revocations.leavesKeysUnchanged(metadata) {
+    if isDue(.login, in: metadata) || leavesKeysUnchanged(metadata) {
       return nil
     }
     return facts.keys.flatMap { keyChange($0, metadata: metadata).summary }

@@ -45,7 +45,7 @@ struct SnapshotPlanner {
         let running = listed.filter { $0.vm?.record.state == .running }
         var plan = Plan(
           ordering: awaitingLogins(
-            listed.flatMap(settings.steps) + filters.steps(booting: running)))
+            listed.flatMap(settings.keySteps) + filters.steps(booting: running)))
         plan.placement = inventory.placement
         return plan
       }

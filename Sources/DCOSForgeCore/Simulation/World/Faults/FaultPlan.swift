@@ -146,6 +146,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case runScript = "run-script"
   case authorize
   case setKeys = "set-keys"
+  case setHostKey = "set-host-key"
   case setResolvers = "set-resolvers"
   case setFilter = "set-filter"
 }
@@ -196,6 +197,7 @@ extension NodeTask {
     case .seal: .seal
     case .authorize: .authorize
     case .setKeys: .setKeys
+    case .setHostKey: .setHostKey
     case .setResolvers: .setResolvers
     case .setFilter: .setFilter
     }

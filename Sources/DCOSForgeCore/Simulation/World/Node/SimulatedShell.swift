@@ -47,7 +47,7 @@ extension SimulatedWorld {
       emit(.fault(.connectionRefused(name, times: times)))
       throw Self.refused(endpoint, observed: "connection refused", .sshdStopped)
     }
-    guard node.hostKey == endpoint.hostKey || endpoint.login != nil,
+    guard endpoint.isIdentified(by: node.hostKey) || endpoint.login != nil,
       !faults.contains(.wrongHostKey(node.name))
     else {
       throw ForgeError(

@@ -40,6 +40,7 @@ extension SimulatedWorld {
       if let other { return Self.printed(AuthorizeReport.text(claimedBy: other)) }
       return Self.printed(AuthorizeReport.text(isNew: !taskSchedule.steps.isEmpty))
     case .setKeys: return Self.printed(node.keys.text)
+    case .setHostKey: return Self.printed(HostKeyReport.text)
     case .setResolvers: return Self.printed(node.resolvers.output)
     case .setFilter:
       var report = node.filterReport

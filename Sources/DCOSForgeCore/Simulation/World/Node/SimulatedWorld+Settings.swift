@@ -7,6 +7,7 @@ extension SimulatedWorld {
   enum Setting: Sendable {
     case keyRecord([String])
     case keyFile(KeyEdit)
+    case hostKey(String)
     case resolvers([IPv4Address])
   }
 
@@ -15,6 +16,7 @@ extension SimulatedWorld {
       switch task {
       case .setKeys(_, let edit?):
         [.keyRecord(edit.during), .keyFile(edit), .keyRecord(edit.after)]
+      case .setHostKey(let line): [.hostKey(line)]
       case .setResolvers(let servers): [.resolvers(servers)]
       default: []
       }
@@ -27,6 +29,11 @@ extension SimulatedWorld {
     case .keyFile(let edit):
       machines[node.disk]?.keys.file =
         node.keys.file.filter { !edit.remove.contains(AuthorizedKey($0)?.blob ?? "") } + edit.append
+    case .hostKey(let line):
+      guard let file = machines[node.disk]?.files.removeValue(forKey: HostKeyReport.uploadPath)
+      else { break }
+      machines[node.disk]?.files[HostKey.privatePath] = file
+      machines[node.disk]?.hostKey = HostKey.publicKey(inLine: line) ?? []
     case .resolvers(let servers):
       machines[node.disk]?.resolvers = ResolversReport(servers, isManaged: true)
     }

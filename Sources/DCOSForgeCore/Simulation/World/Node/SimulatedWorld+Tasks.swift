@@ -32,7 +32,7 @@ extension SimulatedWorld {
     case stepClock
     case systemctl(String)
     case repairZooKeeper(ZooKeeperRepair)
-    case authorize([UInt8])
+    case authorize(String)
     case setting(Setting)
     case filter(PacketFilter)
     case claim(Adoption)
@@ -131,9 +131,9 @@ extension SimulatedWorld {
         taskSchedule.steps = [.work(.zero, .claim(Adoption(claim: claim)))]
       }
       if let key = HostKey.publicKey(inLine: line), !node.authorizedKeys.contains(key) {
-        taskSchedule.steps.append(.work(.milliseconds(100), .authorize(key)))
+        taskSchedule.steps.append(.work(.milliseconds(100), .authorize(line)))
       }
-    case .setKeys, .setResolvers: taskSchedule.steps = Self.settingSteps(of: task)
+    case .setKeys, .setHostKey, .setResolvers: taskSchedule.steps = Self.settingSteps(of: task)
     case .setFilter(let request):
       if node.loads(request) {
         taskSchedule.steps = [.work(.milliseconds(200), .filter(request.filter))]
@@ -309,8 +309,8 @@ extension SimulatedWorld {
       faults.removeAll { $0 == .clockJumps(node.name) }
       change(.changed(node.name, "clock"))
     case .repairZooKeeper(let repair): repairZooKeeper(repair, on: disk)
-    case .authorize(let key):
-      machines[disk]?.keys.file.append(HostKey.line(of: key))
+    case .authorize(let line):
+      machines[disk]?.keys.file.append(line)
       change(.changed(node.name, "authorized keys"))
     case .claim(let adoption): claim(adoption, on: disk)
     }

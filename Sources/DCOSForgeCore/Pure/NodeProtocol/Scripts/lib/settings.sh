@@ -9,7 +9,7 @@ network_files=(/etc/sysconfig/network-scripts/ifcfg-eth0
   /etc/{systemd/network,network/interfaces.d,NetworkManager/system-connections}/*cloud-init*)
 resolver_line='^([[:space:]]*)(DNS[0-9]*=|dns=|dns-nameservers )(.*)'
 
-# find_key_file: sets key_file to the authorized_keys of $account. Starts no process.
+# find_key_file: sets key_file to the authorized_keys of $account. Starts no process for a local one.
 find_key_file() {
   local name home
   key_file=''
@@ -17,6 +17,8 @@ find_key_file() {
   while IFS=: read -r name _ _ _ _ home _; do
     [[ $name != "$account" ]] || key_file=$home/.ssh/authorized_keys
   done </etc/passwd
+  [[ -z $key_file ]] && have getent && home=$(getent passwd "$account" | cut -d: -f6) || return 0
+  key_file=$home/.ssh/authorized_keys
 }
 
 # json_lines FILE: sets REPLY to its first lines as a JSON array, or to nothing without the file.

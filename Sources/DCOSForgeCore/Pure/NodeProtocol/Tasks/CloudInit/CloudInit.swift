@@ -18,14 +18,14 @@ package struct CloudInit: Sendable {
   /// the seed images would grow quadratically, and DC/OS needs only addresses.
   private static let nameLimit = 254
 
-  package init(_ spec: ClusterSpec, keys: ClusterKeys) {
+  package init(_ spec: ClusterSpec, keys: ClusterKeys, otherUserKeys: [String] = []) {
     self.spec = spec
     self.keys = keys
     // If the operator's keys include the cluster's own key, that duplicate is dropped, because its
     // options could restrict dcosforge's logins.
     let own = AuthorizedKey(keys.userPublicLine)?.blob
     let listed = spec.ssh.authorizedKeys.compactMap(AuthorizedKey.init).filter { $0.blob != own }
-    logins = [keys.userPublicLine] + listed.compactMap(\.seedLine)
+    logins = [keys.userPublicLine] + otherUserKeys + listed.compactMap(\.seedLine)
     listsAgentsInHosts = spec.nodes.count <= Self.nameLimit
     let named = listsAgentsInHosts ? spec.nodes : spec.nodes.filter { !$0.role.isAgent }
     names =

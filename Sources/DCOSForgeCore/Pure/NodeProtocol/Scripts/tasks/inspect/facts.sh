@@ -3,7 +3,7 @@
 #
 # Parameters: those of checks.sh, clients.sh and time.sh, serving_folder (only on the bootstrap
 # node), serving_image, serving_published (ADDRESS:PORT), claim_file (only on an existing machine)
-# and account (empty on an existing machine).
+# and account (empty on an imported node).
 # shellcheck disable=SC2154
 
 # observe ITEM CHECK FIX [ARGUMENT]: checks one item and prints its state, without fixing it.

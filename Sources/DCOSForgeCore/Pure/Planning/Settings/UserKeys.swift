@@ -1,0 +1,115 @@
+package import ForgeModel
+
+// Each operator's state directory has a user key of its own. A VM's metadata records those that
+// its node accepts, and every VM gets those that any VM records and none has revoked.
+
+extension VMMetadata {
+  package func records(userKey line: String) -> Bool {
+    userKeys.contains(line) || parts[.userKey] == Blueprint.userKeyPart([line])
+  }
+
+  /// Records that the node accepts these user keys too.
+  package mutating func add(userKeys lines: [String]) {
+    userKeys = Set(userKeys + lines).sorted()
+  }
+}
+
+extension ClusterKeys {
+  /// Returns whether the VM accepts the current user key or a former one.
+  package func hasUserKey(of metadata: VMMetadata) -> Bool {
+    ([userPublicLine] + formerUserLines).contains(where: metadata.records)
+  }
+
+  package func hasHostKey(of metadata: VMMetadata) -> Bool {
+    let host = hosts[metadata.node]
+    return [host?.key, host?.next].contains { key in
+      guard let line = key.map({ ForgeModel.HostKey.line(of: $0.publicBytes) }) else {
+        return false
+      }
+      return line == metadata.parts[.hostKey] || line == metadata.nextHostKey
+    }
+  }
+
+  /// Returns the keys with which a run gives VMs their current host keys back, after a snapshot has
+  /// reverted them to earlier ones.
+  package func reinstatingHostKeys(of vms: [VMMetadata]) -> ClusterKeys {
+    var keys = self
+    for vm in vms {
+      guard var host = hosts[vm.node], host.generation == vm.generation else { continue }
+      keys.missing[vm.node] = nil
+      guard !hasHostKey(of: vm),
+        let earlier = vm.parts[.hostKey].flatMap(ForgeModel.HostKey.publicKey)
+      else { continue }
+      host.next = host.next ?? host.key
+      host.key.publicBytes = earlier
+      keys.hosts[vm.node] = host
+    }
+    return keys
+  }
+}
+
+extension WantedCluster {
+  /// The public lines of all user keys that the VMs should accept, sorted.
+  var userKeys: [String] { (otherUserKeys + [keys.userPublicLine]).sorted() }
+
+  /// Collects the other operators' user keys, and revokes those that must go: all in a rotation,
+  /// and otherwise each one that a revoked key has sponsored. The run's own key always stays.
+  mutating func collectUserKeys(from vms: [VMMetadata], for command: Command) {
+    let lines = Set(otherUserKeys + vms.flatMap(\.userKeys) + keys.formerUserLines)
+      .subtracting([keys.userPublicLine])
+    let listed = Set(spec.ssh.authorizedKeys.compactMap { AuthorizedKey($0)?.blob })
+    let recorded = Set(vms.flatMap(\.revokedKeys))
+    let revokesListedKey = !revocations.revoked.isSubset(of: recorded)
+    otherUserKeys = []
+    for key in lines.sorted().compactMap(AuthorizedKey.init) where !listed.contains(key.blob) {
+      if command == .keys || keys.formerUserLines.contains(key.line)
+        || key.isRevoked(by: revocations.revoked)
+      {
+        revocations.revoked.insert(key.fingerprint)
+        guard !recorded.contains(key.fingerprint), !keys.formerUserLines.contains(key.line) else {
+          continue
+        }
+        revocations.warnings.append("revokes another state directory's key \(key.label)")
+        continue
+      }
+      otherUserKeys.append(key.line)
+      guard revokesListedKey, key.sponsor == nil else { continue }
+      revocations.warnings.append(
+        "another state directory's key \(key.label) stays authorized, as it belongs to no listed "
+          + "key; \(dcosforge: "keys rotate") revokes it")
+    }
+    guard let own = AuthorizedKey(keys.userPublicLine) else { return }
+    if let sponsor = own.sponsor, revocations.revoked.contains(sponsor) {
+      revocations.warnings.append(
+        "this state directory was adopted with the revoked key \(sponsor), so another operator's "
+          + "next run locks it out; to stay, run \(dcosforge: "adopt --identity FILE")")
+    }
+    if command == .keys, listed.contains(own.blob) {
+      revocations.warnings.append(
+        "key \(own.label) stays authorized until it is removed from ssh.authorized_keys")
+    }
+  }
+}
+
+extension Blueprint {
+  /// The value of ``VMMetadata/userKeys`` once a node has the wanted keys.
+  var recordedUserKeys: [String] {
+    wanted.otherUserKeys.isEmpty && wanted.revocations.revoked.isEmpty ? [] : wanted.userKeys
+  }
+
+  func areUserKeysDue(in metadata: VMMetadata) -> Bool {
+    metadata.parts[.userKey] != commonParts[.userKey] && wanted.keys.hasUserKey(of: metadata)
+      && metadata.parts[.login]?.prefix { $0 != " " } == commonParts[.login]?.prefix { $0 != " " }
+  }
+
+  /// Describes the user keys that the VM gains and loses, according to its metadata.
+  func userKeyActions(from metadata: VMMetadata) -> [String] {
+    guard areUserKeysDue(in: metadata) else { return [] }
+    let known = metadata.userKeys + wanted.keys.formerUserLines + wanted.userKeys
+    return Set(known).sorted().compactMap(AuthorizedKey.init).compactMap { key in
+      let isWanted = wanted.userKeys.contains(key.line)
+      guard isWanted != metadata.records(userKey: key.line) else { return nil }
+      return (isWanted ? "add " : "revoke ") + key.label
+    }
+  }
+}
