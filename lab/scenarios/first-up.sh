@@ -257,7 +257,8 @@ stage_lost-state() {
   printed 'other state directory'
   expect 0 "a rotation revokes it" dcosforge keys rotate --yes
   expect 255 "the lost key opens no node" ssh -F none -i "$state.lost/id_ed25519" \
-    -o IdentitiesOnly=yes -o BatchMode=yes -o UserKnownHostsFile="$state/known_hosts" root@10.1.1.49 true
+    -o IdentitiesOnly=yes -o BatchMode=yes -o UserKnownHostsFile="$state/known_hosts" \
+    root@10.1.1.49 true
   printed 'Permission denied'
   expect 0 "OpenSSH with the rotated keys" ssh_to_all
 }

@@ -1,8 +1,8 @@
 package import ForgeModel
 
 /// The fingerprints of revoked user keys, and of the keys that were removed from
-/// `ssh.authorized_keys`. Only `up` authorizes one of the latter again, because other commands often
-/// run unattended with an outdated cluster file.
+/// `ssh.authorized_keys`. Only `up` authorizes one of the latter again, because other commands
+/// often run unattended with an outdated cluster file.
 package struct Revocations: Hashable, Sendable {
   /// The keys that stay revoked, or that this run revokes.
   package internal(set) var revoked: Set<String> = []
