@@ -97,13 +97,23 @@ extension ForgeError {
 
 /// The standard input of a remote command.
 package struct CommandInput: Sendable {
+  /// A closure that waits for the next bytes, and returns none at the end or when it is canceled.
+  package typealias Source = @Sendable () async -> [UInt8]
+
   package var content: ByteSource
+  /// The input that follows `content`. Output arrives while it waits.
+  package var live: Source?
   /// A closure that receives the number of bytes sent so far.
   package var progress: (@Sendable (Int64) -> Void)?
 
   package init(_ content: ByteSource, progress: (@Sendable (Int64) -> Void)? = nil) {
     self.content = content
     self.progress = progress
+  }
+
+  package init(live: @escaping Source) {
+    self.init(.bytes([]))
+    self.live = live
   }
 }
 

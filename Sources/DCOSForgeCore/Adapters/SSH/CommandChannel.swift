@@ -47,7 +47,7 @@ extension CommandChannel {
     let (command, script) = try RemoteCommand.scriptRunner(
       task.script, interpreter, nonce: nonce, passesRemainingInput: input != nil)
     let reader = InputReader(
-      input?.content ?? .bytes([]), after: script, progress: input?.progress)
+      input?.content ?? .bytes([]), after: script, before: input?.live, progress: input?.progress)
     return try await perform(
       command, nonce: nonce, input: reader, collectsOutput: collectsOutput,
       includesTailInErrors: !collectsOutput && !interpreter.isPrivileged, limit: limit,

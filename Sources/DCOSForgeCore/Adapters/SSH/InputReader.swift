@@ -1,4 +1,5 @@
 import ForgeModel
+import ForgePorts
 import ForgeSupport
 import SystemPackage
 
@@ -14,6 +15,7 @@ final class InputReader {
 
   private let source: ByteSource
   private var head: [UInt8]
+  private let live: CommandInput.Source?
   private let trailer: Trailer
   private let progress: (@Sendable (Int64) -> Void)?
   private var file: FileDescriptor?
@@ -21,16 +23,26 @@ final class InputReader {
   private var hash = SHA256()
 
   init(
-    _ source: ByteSource, after head: [UInt8] = [], trailer: Trailer = .none,
-    progress: (@Sendable (Int64) -> Void)? = nil
+    _ source: ByteSource, after head: [UInt8] = [], before live: CommandInput.Source? = nil,
+    trailer: Trailer = .none, progress: (@Sendable (Int64) -> Void)? = nil
   ) {
     self.source = source
     self.head = head
+    self.live = live
     self.trailer = trailer
     self.progress = progress
   }
 
   deinit { try? file?.close() }
+
+  /// The closure that waits for the next chunk, once only live input is left.
+  var awaitNext: (@Sendable () async -> InputChunk)? {
+    guard let live, head.isEmpty, position == source.count else { return nil }
+    return {
+      let bytes = await live()
+      return InputChunk(bytes: bytes, isLast: bytes.isEmpty)
+    }
+  }
 
   /// Returns the next chunk. If the file is unreadable or has the wrong size or checksum, this
   /// throws, and the trailer is never sent.
@@ -45,7 +57,7 @@ final class InputReader {
       chunk += Array("\(SHA256Sum(hash))\n".utf8)
     }
     defer { head = [] }
-    return InputChunk(bytes: head + chunk, isLast: isLast)
+    return InputChunk(bytes: head + chunk, isLast: isLast && live == nil)
   }
 
   private func read() throws(ForgeError) -> [UInt8] {

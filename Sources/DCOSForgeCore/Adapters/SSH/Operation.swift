@@ -70,6 +70,7 @@ final class Operation {
 
   private var input: ArraySlice<UInt8> = []
   private var inputIsComplete: Bool
+  private var isInputRequested = false
   private var eofIsSent = false
   private var output: FrameReader
   private var errors: FrameReader
@@ -127,6 +128,7 @@ final class Operation {
 
   func supply(_ chunk: InputChunk) {
     guard !isAbandoned else { return }
+    isInputRequested = false
     input = chunk.bytes[...]
     inputIsComplete = chunk.isLast
   }
@@ -146,7 +148,8 @@ final class Operation {
     } else if let outcome {
       event = .finished(outcome)
       isDelivered = true
-    } else if phase == .running, !inputIsComplete, input.isEmpty {
+    } else if phase == .running, !inputIsComplete, input.isEmpty, !isInputRequested {
+      isInputRequested = true
       event = .needsInput
     } else {
       return

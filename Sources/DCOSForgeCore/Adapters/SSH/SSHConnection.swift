@@ -47,7 +47,10 @@ package final class SSHConnection: CommandChannel {
     let running = RunningCommand(id: reactor.makeID(), session: session, endpoint: endpoint)
     let reactor = reactor
     let result = await withTaskCancellationHandler {
-      await drive(running, request, input, output)
+      await withDiscardingTaskGroup { group in
+        defer { group.cancelAll() }
+        return await drive(running, request, input, output, &group)
+      }
     } onCancel: {
       Task { await reactor.cancel(running) }
     }
@@ -56,7 +59,8 @@ package final class SSHConnection: CommandChannel {
 
   private func drive(
     _ command: RunningCommand, _ request: CommandRequest, _ input: InputReader?,
-    _ output: (@Sendable (OutputChunk) async throws(ForgeError) -> Void)?
+    _ output: (@Sendable (OutputChunk) async throws(ForgeError) -> Void)?,
+    _ group: inout DiscardingTaskGroup
   ) async -> Result<CommandOutcome, ForgeError> {
     var fault: ForgeError?
     var event = await reactor.run(command.id, request, on: command.session, endpoint: endpoint)
@@ -72,6 +76,11 @@ package final class SSHConnection: CommandChannel {
         }
         event = await reactor.next(command)
       case .needsInput:
+        if let awaitNext = input?.awaitNext {
+          group.addTask { [reactor] in await reactor.supply(await awaitNext(), to: command) }
+          event = await reactor.next(command)
+          continue
+        }
         do throws(ForgeError) {
           let chunk = try input?.next() ?? InputChunk(bytes: [], isLast: true)
           event = await reactor.next(command, input: chunk)

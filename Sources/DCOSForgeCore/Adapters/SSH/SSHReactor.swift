@@ -134,6 +134,13 @@ actor SSHReactor {
     return await wait(for: found, on: session)
   }
 
+  /// Passes input to a command whose caller is already waiting for its next event.
+  func supply(_ input: InputChunk, to command: RunningCommand) {
+    guard let session = sessions[command.session] else { return }
+    session.operation(command.id)?.supply(input)
+    schedule(session)
+  }
+
   private func wait(for operation: Operation, on session: Session) async -> OperationEvent {
     await withCheckedContinuation { continuation in
       operation.wait(continuation)

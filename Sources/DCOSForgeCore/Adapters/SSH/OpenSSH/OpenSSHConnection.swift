@@ -199,8 +199,13 @@ final class OpenSSHConnection: CommandChannel {
             if let body { try await output?(body) }
             resume.yield()
           case .needsInput:
-            let chunk = try input?.next() ?? InputChunk(bytes: [], isLast: true)
-            group.addTask { await Self.write(chunk, to: process.standardInputWriter, sink) }
+            let writer = process.standardInputWriter
+            if let awaitNext = input?.awaitNext {
+              group.addTask { await Self.write(await awaitNext(), to: writer, sink) }
+            } else {
+              let chunk = try input?.next() ?? InputChunk(bytes: [], isLast: true)
+              group.addTask { await Self.write(chunk, to: writer, sink) }
+            }
           case .streamEnded: openStreams -= 1
           case .loginIsSlow: await slot.release()
           case .loginTimedOut:
