@@ -43,9 +43,7 @@ import Testing
     for node in Samples.spec.nodes {
       #expect(page.contains("<b>\(node.name)</b><span>\(node.address)</span>"))
     }
-    for master in Samples.spec.nodes(.master) {
-      #expect(page.contains("<a href=\"http://\(master.address)/\">Dashboard</a>"))
-    }
+    #expect(!page.contains("href=\"http"))
     #expect(page.contains("<span class=\"verdict ok\">healthy</span>"))
     #expect(page.contains("class=\"bar critical\"") && page.contains("Quorum evidence"))
     #expect(!page.contains("Root cause"))

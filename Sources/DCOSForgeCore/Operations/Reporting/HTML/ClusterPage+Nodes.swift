@@ -67,19 +67,13 @@ extension ClusterPage {
     if let part = node.zooKeeper { words.append("ZooKeeper \(part.rawValue)") }
     let state = Self.state(of: node)
     if state != .ok { words.append(Self.word(state)) }
-    let pages = node.role == .master ? [Endpoint.Service.dashboard, .exhibitor] : []
-    let links = wanted.map { wanted in
-      pages.map { service in
-        HTML.tag("a", ["href": text(Endpoint(service, on: wanted).url)], [text(service.rawValue)])
-      }
-    }
     return HTML.tag(
       "li", ["class": Self.cssClass(state)],
       [
         HTML.tag("b", [:], [text(node.node.description)]),
         HTML.tag("span", [:], [text(wanted?.address.description ?? "")]),
         HTML.tag("div", ["class": "quiet"], [text(words.joined(separator: ", "))]),
-      ] + (links.map { $0.isEmpty ? [] : [HTML.tag("div", [:], $0)] } ?? []))
+      ])
   }
 
   /// Returns the worst state among the node's components, except ignored ones and those that fail

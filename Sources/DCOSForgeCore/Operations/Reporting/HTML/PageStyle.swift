@@ -39,7 +39,6 @@ enum PageStyle {
     p + p { margin-top: 0.5rem; }
     .scroll + h3, pre + h3 { margin: 1.25rem 0 0.25rem; }
     .cause + .cause, .facts + .cause { margin-top: 1rem; }
-    a { color: var(--accent); }
     :focus-visible { outline: 2px solid var(--accent); outline-offset: 2px; }
     code, pre { font: 0.8125rem/1.5 ui-monospace, monospace; overflow-wrap: anywhere; }
     pre { background: var(--soft); padding: 0.75rem; margin: 0.5rem 0 0; white-space: pre-wrap; }
@@ -65,7 +64,7 @@ enum PageStyle {
     .nodes li.ok { border-color: var(--ok); } .nodes li.warn { border-color: var(--warn); }
     .nodes li.fail { border-color: var(--fail); }
     .nodes li.unknown { border-color: var(--unknown); }
-    .nodes b { margin-right: 0.5rem; } .nodes a { margin-right: 0.75rem; }
+    .nodes b { margin-right: 0.5rem; }
     .nodes span { white-space: nowrap; }
     .scroll { overflow-x: auto; }
     table { border-collapse: collapse; }

@@ -1,4 +1,3 @@
-import ForgeDCOS
 package import ForgeEngine
 import ForgeEvents
 package import ForgeModel
@@ -28,7 +27,7 @@ package struct RunSummary: Sendable {
       if !spec.ignoredChecks.isEmpty, case .unchanged(let text) = verdict.outcome {
         lines += ["\(spec.name) is \(text)", ""]
       }
-      lines += endpointLines + [""]
+      lines += ["Open the DC/OS dashboard with \(dcosforge: "endpoints --open")", ""]
     }
     return lines + timeLines
   }
@@ -147,14 +146,6 @@ package struct RunSummary: Sendable {
       table.add([nodes, finding.check, finding.detail, finding.fix])
     }
     return table.lines + errors.map(\.adviceLines).gathered(by: \.self).flatMap { $0[0] } + [""]
-  }
-
-  private var endpointLines: [String] {
-    let masters = spec.nodes(.master)
-    return masters.prefix(1).map { "DC/OS dashboard     \(Endpoint(.dashboard, on: $0).url)" }
-      + masters.map {
-        "Exhibitor \($0.name.description.padded(to: 9)) \(Endpoint(.exhibitor, on: $0).url)"
-      }
   }
 
   private var timeLines: [String] {
