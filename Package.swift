@@ -188,7 +188,7 @@ let executable: [Target] = [
   .executableTarget(
     name: "DCOSForge",
     dependencies: modules.map { .target(name: $0.name) } + [
-      "CTerminal", argumentParser, systemPackage,
+      "CTerminal", argumentParser, subprocess, systemPackage,
     ],
     exclude: ["CTerminal"], swiftSettings: settings),
 ]

@@ -54,7 +54,8 @@ struct DCOSForge: AsyncParsableCommand {
       CommandGroup(
         name: "DC/OS",
         subcommands: [
-          NodesCommand.self, ServicesCommand.self, EndpointsCommand.self, DCOSCLICommand.self,
+          NodesCommand.self, ServicesCommand.self, EndpointsCommand.self, TunnelCommand.self,
+          DCOSCLICommand.self,
         ]),
       CommandGroup(
         name: "Backup and storage",

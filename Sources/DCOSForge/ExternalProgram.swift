@@ -1,10 +1,12 @@
 import CTerminal
 import ForgeModel
+import ForgePrograms
 import FoundationEssentials
 import Glibc
+import Subprocess
 import SystemPackage
 
-/// A program on the workstation, such as `ssh`, that runs in place of this process.
+/// A program on the workstation, such as `ssh`, that shares this terminal.
 enum ExternalProgram {
   static func find(_ name: String) -> String? {
     (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
@@ -15,6 +17,35 @@ enum ExternalProgram {
     var isDirectory = false
     return FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) && !isDirectory
       && FileManager.default.isExecutableFile(atPath: path)
+  }
+
+  /// Runs the program `words[0]`, and returns its exit status as a shell would.
+  static func run(_ words: [String], detached: Bool = false) async throws -> Int32 {
+    _ = OutputQueue.standard.finish()
+    var program = await Configuration.program(
+      words[0], Array(words.dropFirst()), detached: detached)
+    // A program that prompts for a password needs time to restore the terminal.
+    program.platformOptions.teardownSequence = [
+      .gracefulShutDown(allowedDurationToNextStep: .seconds(2))
+    ]
+    do {
+      let result = try await Subprocess.run(
+        program, input: .currentStandardInput, output: .currentStandardOutput,
+        error: .currentStandardError)
+      switch result.terminationStatus {
+      case .exited(let status): return status
+      case .signaled(let signal): return 128 + signal
+      }
+    } catch {
+      try Task.checkCancellation()
+      throw ForgeError(.configuration, "cannot run \(words[0])", observed: "\(error)")
+    }
+  }
+
+  /// Ends this process with a program's exit status, which need not be an `ExitStatus`.
+  static func exit(with status: Int32) -> Never {
+    _ = OutputQueue.standard.finish()
+    Glibc.exit(status)
   }
 
   /// Replaces this process with the program `words[0]`. Returns only if it is not in `PATH`.

@@ -106,6 +106,16 @@ CSSH2_MUST_USE int cssh2_channel_exit_signal(cssh2_session *session, LIBSSH2_CHA
 CSSH2_MUST_USE int cssh2_channel_free(cssh2_session *session, LIBSSH2_CHANNEL *channel,
                                       cssh2_error *error);
 
+// The tunnel's blocking sockets on 127.0.0.1. Each call returns -1 if it fails.
+CSSH2_MUST_USE int cssh2_listen(uint16_t port, cssh2_error *error);
+CSSH2_MUST_USE int cssh2_accept(int listener);
+// Returns a socket that holds an abstract name (unix(7)), which ends with its process.
+CSSH2_MUST_USE int cssh2_claim_name(const char *name);
+// The user ID of the socket that listens on a port.
+CSSH2_MUST_USE int64_t cssh2_listener_owner(uint16_t port);
+// The user ID of a connection's other end, while both ends are open.
+CSSH2_MUST_USE int64_t cssh2_peer_owner(int fd);
+
 // Waiting. One poller per thread; `id` 0 is its own wake-up.
 typedef struct {
   int epoll, wake;

@@ -15,9 +15,7 @@ struct GivenOptions {
   static let parsed = Locked(GivenOptions())
 
   private static let withoutCluster = ["explain", "config schema"]
-  private static let withoutState = [
-    "validate", "rehearse", "config show", "render config", "endpoints", "dcos-cli",
-  ]
+  private static let withoutState = ["validate", "rehearse", "config show", "render config"]
   /// The commands that write the cluster file. They ignore `$DCOSFORGE_CONFIG`, and for them `-c -`
   /// does not mean standard input.
   private static let writers = ["init", "import"]

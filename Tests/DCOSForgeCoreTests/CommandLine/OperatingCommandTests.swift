@@ -88,10 +88,16 @@ import Testing
   /// A large cluster needs many open files, because each node has its own connection.
   @Test func commandRaisesSoftOpenFileLimitAtStartup() async throws {
     try await Executable.inDirectory { tool in
-      try installFakeProgram(tool, "curl", "ulimit -Sn >>limits; printf 000; exit 7")
+      try installFakeProgram(tool, "ssh", "ulimit -Sn >>limits; echo no route >&2; exit 255")
+      try tool.write(
+        """
+        version: 1
+        imported: {cluster_id: 11111111-2222-3333-4444-555555555555}
+        nodes: [{names: m1, role: master, address: 10.0.4.10}]
+        """, to: "dcosforge.yaml")
+      let line = "ulimit -Sn 256; PATH=$PWD/bin exec \"$0\" endpoints --state-dir s"
       let run = try await LocalProgram.run(
-        ["/bin/sh", "-c", "ulimit -Sn 256; PATH=$PWD/bin exec \"$0\" endpoints", Executable.path],
-        directory: tool.directory.path)
+        ["/bin/sh", "-c", line, Executable.path], directory: tool.directory.path)
       #expect(run.status == .exited(5))
       let hard = try await LocalProgram.run(["/bin/sh", "-c", "ulimit -Hn"]).standardOutput
       let most = min(Int(hard.dropLast()) ?? .max, 65_536)
@@ -125,6 +131,8 @@ import Testing
     (["down"], "`dcosforge stop` or `dcosforge destroy`"),
     (["snapshot", "craete", "x"], "did you mean `dcosforge snapshot create`?"),
     (["frobnicate"], "`dcosforge --help` lists the commands"),
+    (["tunnel", "--port", "80"], "at least 1024"), (["tunnel", "--port", "65536"], "is invalid"),
+    (["endpoints", "--open"], "xdg-open not found"), (["dcos-cli"], "github.com/dcos/dcos-cli"),
     (["repair", "--auto", "--report"], "already been set"),
   ])
   func invalidCommandLineExitsWithCode3AndExplainsTheMistake(
@@ -140,64 +148,13 @@ import Testing
     }
   }
 
-  /// A fake curl that responds only for the second master's dashboard.
-  private static let curl = #"""
-    for url; do :; done
-    case $url in
-      http://10.1.1.50/capabilities) printf '%s' "$capabilities" ;;
-      http://10.1.1.50/) printf '200' ;;
-      *) printf '000'; exit 7 ;;
-    esac
-    """#
-
-  @Test func endpointsReportsReachabilityAndOpensTheRespondingDashboard() async throws {
+  @Test func endpointsSaysHowToReachTheWebUIsOfAClosedCluster() async throws {
     try await Executable.inDirectory { tool in
-      let uninspected = try await tool.run(
-        ["endpoints", "--no-check"], environment: environment(tool))
-      #expect(
-        uninspected.succeeded && uninspected.standardOutput.split(separator: "\n").count == 13)
-      let none = try await tool.run(["endpoints"], environment: environment(tool))
-      #expect(none.status == .exited(3) && none.standardError.contains("curl cannot be run"))
-      try installFakeProgram(tool, "curl", Self.curl)
-      let listed = try await tool.run(["endpoints"], environment: environment(tool))
-      #expect(listed.succeeded)
-      let lines = listed.standardOutput.split(separator: "\n")
-      #expect(lines.filter { $0.hasSuffix("  yes") }.count == 1)
-      #expect(lines.filter { $0.hasSuffix("  no: connection refused") }.count == 11)
-      let unopened = try await tool.run(["endpoints", "--open"], environment: environment(tool))
-      #expect(unopened.status == .exited(3))
-      #expect(unopened.standardError.contains("http://10.1.1.50/"))
-      try installFakeProgram(tool, "xdg-open", #"printf 'opened %s\n' "$@""#)
-      let opened = try await tool.run(["endpoints", "--open"], environment: environment(tool))
-      #expect(opened.standardOutput == "opened http://10.1.1.50/\n")
-      try installFakeProgram(tool, "curl", "printf '502'")
-      let dead = try await tool.run(["endpoints"], environment: environment(tool))
-      #expect(dead.status == .exited(5) && dead.standardOutput.contains("no: HTTP 502"))
-      let closed = try await tool.run(["endpoints", "--open"], environment: environment(tool))
-      #expect(closed.status == .exited(5) && closed.standardError.contains("no dashboard responds"))
-      let json = try await tool.run(["endpoints", "-o", "json"], environment: environment(tool))
-      #expect(json.standardOutput.contains("\"schema\" : 1"))
-    }
-  }
-
-  @Test func dcosCLICommandRunsClusterSetupAgainstTheRespondingMaster() async throws {
-    try await Executable.inDirectory { tool in
-      try installFakeProgram(tool, "curl", Self.curl)
-      let environment = environment(tool)
-      let missing = try await tool.run(["dcos-cli"], environment: environment)
-      #expect(missing.status == .exited(3))
-      #expect(missing.standardError.contains("github.com/dcos/dcos-cli"))
-      try installFakeProgram(tool, "dcos", #"printf '<%s>' "$@"; exit 9"#)
-      try installFakeProgram(tool, "curl", "capabilities=200\n" + Self.curl)
-      let open = try await tool.run(["dcos-cli"], environment: environment)
-      #expect(open.status == .exited(9))
-      #expect(open.standardOutput == "<cluster><setup><http://10.1.1.50>")
-      try installFakeProgram(tool, "curl", "capabilities=401\n" + Self.curl)
-      let login = try await tool.run(
-        ["dcos-cli", "--", "--username=a b"], environment: environment)
-      #expect(
-        login.standardOutput == "<cluster><setup><https://10.1.1.50><--insecure><--username=a b>")
-      #expect(login.standardError.contains("requires a login"))
+      let listed = try await tool.run(
+        ["endpoints", "--no-check", "--port", "8000"], environment: environment(tool))
+      #expect(listed.succeeded && listed.standardOutput.split(separator: "\n").count == 13)
+      #expect(listed.standardError.contains("dcosforge tunnel --port 8000"))
+      #expect(listed.standardError.contains("http://127.0.0.1:8000/service/marathon/"))
     }
   }
 }

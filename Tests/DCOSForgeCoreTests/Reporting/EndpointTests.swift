@@ -9,6 +9,7 @@ import Testing
 
 @Suite(.limited(.cpu)) struct EndpointTests {
   private let endpoints = Endpoint.list(of: Samples.spec)
+  private let tunnel = TunnelAddress(of: "x", port: 8000)
 
   @Test func everyMasterListsURLsForTheDCOSUIExhibitorMarathonAndMesos() {
     #expect(endpoints.count == 12)
@@ -29,7 +30,7 @@ import Testing
       default: HTTPResult(status: 28, http: 0, url: endpoint.url)
       }
     }
-    let text = EndpointText(endpoints, readings)
+    let text = EndpointText(endpoints, readings, tunnel: tunnel)
     #expect(
       text.lines.prefix(5) == [
         "SERVICE    NODE    URL                                               REACHABLE",
@@ -42,19 +43,17 @@ import Testing
     let record = text.record(cluster: "c")
     #expect(record.endpoints.prefix(4).map(\.answers) == [true, true, false, false])
     #expect(record.endpoints.prefix(4).map(\.http) == [200, 401, 502, nil])
-    let uninspected = EndpointText(endpoints, [])
+    #expect(record.endpoints.last?.tunnel == "http://127.0.0.1:8000/mesos/")
+    let uninspected = EndpointText(endpoints, [], tunnel: tunnel)
     #expect(uninspected.lines[0] == "SERVICE    NODE    URL")
     #expect(uninspected.record(cluster: "c").endpoints.allSatisfy { $0.answers == nil })
   }
 
-  @Test func dcosCLISetupUsesHTTPSOnlyWhenLoginIsEnabled() {
-    let open = DCOSCLISetup(dashboard: "http://10.1.1.49/", requiresLogin: false, options: [])
-    #expect(open.words == ["dcos", "cluster", "setup", "http://10.1.1.49"] && open.notes.isEmpty)
-    let login = DCOSCLISetup(
-      dashboard: "http://10.1.1.49/", requiresLogin: true, options: ["--username=a b"])
-    #expect(
-      login.words
-        == ["dcos", "cluster", "setup", "https://10.1.1.49", "--insecure", "--username=a b"])
+  @Test func dcosCLISetupWarnsOnlyOfALogin() {
+    let open = DCOSCLISetup(url: tunnel.url, requiresLogin: false, options: [])
+    #expect(open.words == ["dcos", "cluster", "setup", tunnel.url] && open.notes.isEmpty)
+    let login = DCOSCLISetup(url: tunnel.url, requiresLogin: true, options: ["--username=a b"])
+    #expect(login.words == open.words + ["--username=a b"])
     #expect(login.notes.count == 1)
     #expect(DCOSCLISetup.missing(DCOSVersion(1, 11, 2)).advice.contains("/dcos-1.11/dcos"))
   }

@@ -86,6 +86,9 @@ extension ForbiddenCode {
         core + "Adapters/State/Blocking.swift", "DispatchQueue",
         because: "reading a large file blocks"),
       Exception(
+        core + "Adapters/SSH/LoopbackSocket.swift", "DispatchQueue",
+        because: "the tunnel's sockets block"),
+      Exception(
         core + "Adapters/SSH/SSHShell.swift", "Task {",
         because: "a cancellation handler is synchronous"),
       Exception(
@@ -169,7 +172,7 @@ extension ForbiddenCode {
     exceptions: [
       Exception(
         "Sources/DCOSForge/ExternalProgram.swift", "execv(",
-        because: "the operator's own ssh, dcos CLI or browser takes over the process")
+        because: "the operator's own ssh takes over the process")
     ])
 
   /// The rule against crashes, which abandon a run midway, and against debug-only code, which makes

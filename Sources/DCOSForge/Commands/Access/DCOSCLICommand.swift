@@ -1,5 +1,6 @@
 import ArgumentParser
 import ForgeDCOS
+import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeWorkflows
@@ -9,19 +10,19 @@ struct DCOSCLICommand: AsyncParsableCommand {
     commandName: "dcos-cli",
     abstract: "Configure the dcos CLI for this cluster (runs dcos cluster setup).",
     discussion: """
-      The prompts and the exit code are those of the dcos CLI. If the cluster requires a login, \
-      dcos uses https with --insecure, because the DC/OS certificate is self-signed.
+      The prompts and the exit code are those of the dcos CLI. It gets the address of your tunnel, \
+      so keep `dcosforge tunnel` running while you use it.
       Examples:
         dcosforge dcos-cli
         dcosforge dcos-cli -- --username=alice
       """)
 
-  @OptionGroup var cluster: ClusterOptions
+  @OptionGroup var cluster: ClusterLocationOptions
   @OptionGroup var color: ColorOptions
   @OptionGroup var obsoleteVerbose: Obsolete.Verbose
   @OptionGroup var obsoleteLock: Obsolete.LockTimeout
   @OptionGroup var obsoleteOutput: Obsolete.Output
-  @OptionGroup var obsoleteState: Obsolete.StateDirectory
+  @OptionGroup var tunnel: TunnelOptions
 
   @Argument(
     parsing: .postTerminator,
@@ -29,20 +30,24 @@ struct DCOSCLICommand: AsyncParsableCommand {
   var options: [String] = []
 
   func run() async throws {
-    let spec = try cluster.cluster().spec
-    guard ExternalProgram.find("dcos") != nil else { throw DCOSCLISetup.missing(spec.dcos.version) }
-    let dashboards = Endpoint.list(of: spec).filter { $0.service == .dashboard }
-    let readings = try await WebCheck().ask(dashboards.map(\.url))
-    guard let answering = zip(dashboards, readings).first(where: { $1.isAvailable })?.0 else {
-      throw EndpointsCommand.noDashboard(dashboards, readings)
+    let session = try cluster.open()
+    guard ExternalProgram.find("dcos") != nil else {
+      throw DCOSCLISetup.missing(session.spec.dcos.version)
     }
-    // If the cluster requires a login, Cosmos responds to this request with status 401.
-    let asked = try await WebCheck().ask([answering.url + "capabilities"])
-    let setup = DCOSCLISetup(
-      dashboard: answering.url, requiresLogin: asked.contains { $0.http == 401 }, options: options)
+    let address = session.tunnelAddress(tunnel)
+    let relay = try session.masterRelay()
+    let (master, requiresLogin) = try await WebCheck(relay).dashboard()
+    let setup = DCOSCLISetup(url: address.url, requiresLogin: requiresLogin, options: options)
     for note in setup.notes { Console.standard.printNote("note: \(note)") }
-    Console.standard.printNote(setup.words.joined(separator: " "))
-    try ExternalProgram.exec(setup.words)
-    throw DCOSCLISetup.missing(spec.dcos.version)
+    let status = try await withInterrupts {
+      try await Tunnel(at: address, through: relay, first: master).open {
+        Console.standard.printNote(setup.words.joined(separator: " "))
+        return try await ExternalProgram.run(setup.words)
+      }
+    }
+    if Interrupts.stop.isRaised { throw Interrupted() }
+    guard status == 0 else { ExternalProgram.exit(with: status) }
+    Console.standard.printNote(
+      "note: dcos reaches the cluster while \(command: tunnel.command) runs")
   }
 }

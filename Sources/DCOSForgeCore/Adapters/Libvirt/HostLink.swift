@@ -106,7 +106,7 @@ package actor HostLink {
     try await socket(to: endpoint.address, port: endpoint.port)
   }
 
-  package func socket(to address: IPv4Address, port: Int) async throws(ForgeError) -> String {
+  func socket(to address: IPv4Address, port: Int) async throws(ForgeError) -> String {
     let path = "\(socketPrefix)-\(address)-\(port)"
     try await forward(path, to: "\(address):\(port)")
     return path

@@ -37,7 +37,8 @@ extension Configuration {
 
   private static func environment(of name: String, setting own: [String: String]) -> Environment {
     // The operator's ssh_config may name any variable, and start any program, as a ProxyCommand.
-    guard name != "ssh" else { return .inherit }
+    // The dcos CLI and the browser are the operator's too.
+    guard !["ssh", "dcos", "xdg-open"].contains(name) else { return .inherit }
     let variables = variables(of: name, from: ProcessInfo.processInfo.environment).merging(own) {
       $1
     }

@@ -2,25 +2,18 @@ package import ForgeModel
 
 /// The `dcos cluster setup` command that connects the DC/OS CLI to a cluster.
 package struct DCOSCLISetup: Hashable, Sendable {
-  private let dashboard: String
+  private let url: String
   private let requiresLogin: Bool
   private let options: [String]
 
-  package init(dashboard: String, requiresLogin: Bool, options: [String]) {
-    self.dashboard = dashboard
+  package init(url: String, requiresLogin: Bool, options: [String]) {
+    self.url = url
     self.requiresLogin = requiresLogin
     self.options = options
   }
 
-  /// The command and its arguments, valid since dcos-cli 0.5 (DC/OS 1.10). A login uses HTTPS with
-  /// Admin Router's self-signed certificate, because the token must not cross the network
-  /// unencrypted.
-  package var words: [String] {
-    let place = dashboard.hasSuffix("/") ? String(dashboard.dropLast()) : dashboard
-    let url =
-      requiresLogin ? place.replacing("http://", with: "https://", maxReplacements: 1) : place
-    return ["dcos", "cluster", "setup", url] + (requiresLogin ? ["--insecure"] : []) + options
-  }
+  /// The command and its arguments, valid since dcos-cli 0.5 (DC/OS 1.10).
+  package var words: [String] { ["dcos", "cluster", "setup", url] + options }
 
   package var notes: [String] {
     requiresLogin

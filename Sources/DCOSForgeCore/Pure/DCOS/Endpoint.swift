@@ -8,12 +8,24 @@ package struct Endpoint: Hashable, Sendable {
     case marathon = "Marathon"
     case mesos = "Mesos"
 
-    fileprivate var portAndPath: String {
+    package var port: Int {
       switch self {
-      case .dashboard: "/"
-      case .exhibitor: ":8181/exhibitor/v1/ui/index.html"
-      case .marathon: ":8080/"
-      case .mesos: ":5050/"
+      case .dashboard: 80
+      case .exhibitor: 8181
+      case .marathon: 8080
+      case .mesos: 5050
+      }
+    }
+
+    package var path: String { self == .exhibitor ? "/exhibitor/v1/ui/index.html" : "/" }
+
+    /// The path at which Admin Router serves it.
+    package var routerPath: String {
+      switch self {
+      case .dashboard: path
+      case .exhibitor: "/exhibitor" + path
+      case .marathon: "/service/marathon" + path
+      case .mesos: "/mesos" + path
       }
     }
   }
@@ -25,7 +37,7 @@ package struct Endpoint: Hashable, Sendable {
   package init(_ service: Service, on node: NodeSpec) {
     self.service = service
     self.node = node.name
-    url = "http://\(node.address)\(service.portAndPath)"
+    url = "http://\(node.address)\(service == .dashboard ? "" : ":\(service.port)")\(service.path)"
   }
 
   package static func list(of spec: ClusterSpec) -> [Endpoint] {

@@ -4,6 +4,8 @@ package struct EndpointRecord: Encodable, Sendable {
     package var service: String
     package var node: String
     package var url: String
+    /// The URL of the same service in the tunnel, which chooses the master.
+    package var tunnel: String
     /// Whether the web UI responded, or nil if it was not probed.
     package var answers: Bool?
     package var http: Int?

@@ -1,14 +1,16 @@
 package import ForgeDCOS
-import ForgeModel
+package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 import ForgeWorkflows
 
 package struct EndpointText: Sendable {
   private let rows: [(endpoint: Endpoint, reading: HTTPResult?)]
+  private let tunnel: TunnelAddress
 
   /// Creates a table. `readings` has one probe result per endpoint, or is empty without a probe.
-  package init(_ endpoints: [Endpoint], _ readings: [HTTPResult]) {
+  package init(_ endpoints: [Endpoint], _ readings: [HTTPResult], tunnel: TunnelAddress) {
+    self.tunnel = tunnel
     rows = endpoints.enumerated().map { index, endpoint in
       (endpoint, index < readings.count ? readings[index] : nil)
     }
@@ -25,6 +27,22 @@ package struct EndpointText: Sendable {
     return table.lines
   }
 
+  /// Returns how to reach the web UIs from the workstation. `command` opens the tunnel.
+  package func note(tunnel command: AdvisedCommand) -> String {
+    let text =
+      "note: a closed cluster answers these URLs only to its nodes and to network.allow; "
+      + "from here, run \(command: command) and use:"
+    return ([text] + Self.lines(at: tunnel).dropFirst().map { "  " + $0 }).joined(separator: "\n")
+  }
+
+  package static func lines(at tunnel: TunnelAddress) -> [String] {
+    var table = Table(header: ["SERVICE", "URL"])
+    for service in Endpoint.Service.allCases {
+      table.add([service.rawValue, tunnel.url(of: service)])
+    }
+    return table.lines
+  }
+
   private static func word(_ reading: HTTPResult) -> String {
     reading.isAvailable ? "yes" : "no: \(reading.observation)"
   }
@@ -35,7 +53,8 @@ package struct EndpointText: Sendable {
       endpoints: rows.map { row in
         EndpointRecord.Page(
           service: row.endpoint.service.rawValue.lowercased(), node: row.endpoint.node.description,
-          url: row.endpoint.url, answers: row.reading?.isAvailable,
+          url: row.endpoint.url, tunnel: tunnel.url(of: row.endpoint.service),
+          answers: row.reading?.isAvailable,
           http: row.reading.flatMap { $0.http == 0 ? nil : $0.http },
           seen: row.reading?.observation)
       })
