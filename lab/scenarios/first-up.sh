@@ -106,6 +106,15 @@ stage_status() {
   expect 0 "status is watched" watched
 }
 
+# tunneled PREFIX...: asks Marathon through a tunnel. Both commands run behind PREFIX.
+tunneled() {
+  local status=0
+  "$@" dcosforge tunnel --port 8000 &
+  "$@" curl -fsS --retry 6 --retry-connrefused http://127.0.0.1:8000/service/marathon/v2/info ||
+    status=$?
+  kill $! && wait $! && return $status
+}
+
 stage_commands() {
   expect 0 "nodes" dcosforge nodes
   printed 'master \(leader\)'
@@ -115,6 +124,8 @@ stage_commands() {
   expect 0 "services" dcosforge services
   expect 0 "endpoints" dcosforge endpoints
   not_printed ' no: '
+  expect 0 "Marathon through the tunnel" tunneled env
+  printed '"elected": *true'
   expect 0 "logs" dcosforge logs --component mesos-master -n 3
   expect 0 "the archive of evidence" dcosforge logs --bundle "$work/evidence.tar.gz"
   expect 0 "a file to every master" dcosforge cp "$LAB_SOURCE/run" 'lxzk0[1-3]:/tmp/copied'
@@ -138,12 +149,15 @@ stage_remote() {
   ip link set to-desk up
   ip -n desk address add 192.0.2.2/30 dev to-host
   ip -n desk link set to-host up
+  ip -n desk link set lo up
   start_sshd 192.0.2.1
 
   expect '1|2' "the desk reaches no node" ip netns exec desk ping -c 1 -W 1 "${masters[0]}"
   expect 0 "plan has nothing to do" from_desk plan
   expect 0 "status" from_desk status
   expect 0 "the web pages" from_desk endpoints
+  expect 0 "Marathon through the tunnel" \
+    tunneled env DCOSFORGE_LAB_URI="$(sshd_uri 192.0.2.1)" ip netns exec desk
   expect 0 "a command on every node" from_desk exec --all -- hostname
   expect 0 "a file to a node" from_desk cp "$LAB_SOURCE/run" lxb001:/tmp/remote
   expect 0 "OpenSSH through the host" from_desk ssh lxb001 -- test -x /tmp/remote

@@ -94,6 +94,8 @@ stage_read() {
   printed 'master \(leader\)'
   expect 0 "services" dcosforge services
   printed marathon
+  expect 0 "endpoints" dcosforge endpoints
+  not_printed ' no: '
   expect 0 "report" dcosforge report report.html
   grep -q lxb001 report.html
   expect 0 "exec" dcosforge exec --all -- hostname
