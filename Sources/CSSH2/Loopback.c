@@ -49,7 +49,9 @@ static int64_t owner(struct sockaddr_in own, struct sockaddr_in peer, int state)
     struct nlmsghdr header;
     struct inet_diag_req_v2 body;
   } request = {
-      {.nlmsg_len = sizeof request, .nlmsg_type = SOCK_DIAG_BY_FAMILY, .nlmsg_flags = NLM_F_REQUEST},
+      {.nlmsg_len = sizeof request,
+       .nlmsg_type = SOCK_DIAG_BY_FAMILY,
+       .nlmsg_flags = NLM_F_REQUEST},
       {.sdiag_family = AF_INET,
        .sdiag_protocol = IPPROTO_TCP,
        .id = {.idiag_sport = own.sin_port,

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ForgeSupport
 
 /// Ignored options that are parsed only because earlier releases accepted them.
 enum Obsolete {
@@ -13,11 +12,5 @@ enum Obsolete {
 
   struct Output: ParsableArguments {
     @Option(name: .shortAndLong, help: .private) var output: OutputFormat?
-  }
-
-  struct StateDirectory: ParsableArguments {
-    @Option(help: .private) var stateDir: String?
-
-    func validate() { GivenOptions.parsed.withLock { $0.stateDir = stateDir } }
   }
 }

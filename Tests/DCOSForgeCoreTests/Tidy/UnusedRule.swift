@@ -9,7 +9,7 @@ enum UnusedRule {
     "defaultCompletionKind": "ArgumentParser", "defaultValueDescription": "ArgumentParser",
     "color": "ArgumentParser, which accepts the flag", "noColor": "Console, before parsing",
     "obsoleteVerbose": obsolete, "obsoleteLock": obsolete, "obsoleteOutput": obsolete,
-    "obsoleteState": obsolete, "lockTimeout": obsolete,
+    "lockTimeout": obsolete,
   ]
 
   private static let obsolete = "ArgumentParser, which accepts a released option"

@@ -134,7 +134,7 @@ struct TunnelCommandTests {
         stranger() { setpriv --reuid=54321 --regid=54321 --clear-groups "$@"; }
         stranger curl -qs --noproxy '*' "$url/refused" | grep 'only the user who started it'
         send='printf "GET /refused HTTP/1.1\r\nHost: 127.0.0.1:$0\r\n\r\n" >/dev/tcp/127.0.0.1/$0'
-        kill -STOP $tunnel
+        kill -STOP $tunnel; await grep stopped /proc/$tunnel/status
         stranger bash -c "$send" "${url##*:}"
         kill -CONT $tunnel
         get -H "Host: rebound.example:${url##*:}" "$url/refused" | grep 'answers only to'
