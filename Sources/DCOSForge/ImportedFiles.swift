@@ -122,7 +122,7 @@ struct ImportedFiles {
     let outputs: [(path: String, bytes: [UInt8]?, mode: UInt16)] =
       [(configPath, update?.config ?? cluster.genconf.config, 0o600)]
       + scripts.sorted { $0.key < $1.key }.map { ("\(genconf)/\($0.key)", $0.value, 0o755) }
-      + [(config, update?.clusterFile ?? Array(cluster.file.text.utf8), 0o666)]
+      + [(config, update?.clusterFile ?? Array(cluster.file.text.utf8), 0o600)]
     let manager = FileManager.default
     func create(_ directory: String) throws(ForgeError) {
       guard !directory.isEmpty else { return }

@@ -58,7 +58,7 @@ extension InitCommand {
     var outputs = try genconfFiles(practice.config(for: cluster), from: genconf)
     // The cluster file is written last, so that an interrupted run never leaves it next to a
     // configuration that belongs to another cluster.
-    outputs.append(Output(path: config, bytes: bytes, mode: 0o666))
+    outputs.append(Output(path: config, bytes: bytes, mode: 0o600))
     var originals = [input.name, source.dcos.genconf, genconf.configPath]
     originals += genconf.files.keys.map { "\(source.dcos.genconf)/\($0)" }
     try write(outputs, sparing: originals)

@@ -27,6 +27,50 @@ import Testing
     }
   }
 
+  @Test func initWritesPrivateFilesAndAReplacedOneKeepsItsModeUnlessItGainsASecret() async throws {
+    try await Executable.inDirectory { tool in
+      let script = """
+        exec 2>/dev/null; umask 022; modes() { stat -c %a dcosforge.yaml "$@"; }
+        dcosforge init; modes genconf/cluster.yaml
+        for mode in 600 664; do chmod $mode dcosforge.yaml; dcosforge init --force; modes; done
+        dcosforge init --force --image https://jo:Hunter2@mirror/a.qcow2; modes
+        """
+      let run = try await tool.runScriptWithToolOnPath(in: script)
+      #expect(run.standardOutput == "600\n600\n600\n664\n600\n", "\(run)")
+    }
+  }
+
+  @Test(arguments: ["config show", "config show -o json", "render config"])
+  func secretsArePrintedOnlyOnRequest(_ command: String) async throws {
+    try await Executable.inDirectory { tool in
+      #expect(try await tool.run("init").succeeded)
+      try tool.write(
+        """
+        version: 1
+        proxy: {url: "http://jo:Hunter2@proxy:3128"}
+        image: {source: "https://mirror/a.qcow2?X=Hunter2"}
+        packages:
+          repositories:
+            - {id: a, baseurl: "https://Hunter2@a/ https://b:Hunter2@b/", gpgcheck: false}
+        """, to: "dcosforge.yaml")
+      try tool.write(
+        """
+        exhibitor_admin_password: Hunter2
+        cluster_docker_credentials: {auths: {registry: {auth: Hunter2}}}
+        aws_secret_access_key: |
+          Hunter2
+        rexray_config: {ebs: {secretKey: Hunter2}}
+        cluster_docker_registry_url: https://jo:Hunter2@registry
+        dns_search: proxy.example.com
+        """, to: "genconf/cluster.yaml")
+      let hidden = try await tool.runInShell(command)
+      #expect(hidden.standardOutput.contains("proxy:3128"))
+      #expect(!hidden.standardOutput.contains("Hunter2"), "\(hidden)")
+      let shown = try await tool.runInShell(command + " --show-secrets").standardOutput
+      #expect(shown.contains("Hunter2") && !shown.contains("[redacted]"))
+    }
+  }
+
   @Test func initAddsMissingGenconfFilesAndKeepsExistingOnes() async throws {
     try await Executable.inDirectory { tool in
       let genconf = tool.directory.appending(path: "genconf")

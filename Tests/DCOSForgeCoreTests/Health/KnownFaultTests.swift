@@ -440,7 +440,7 @@ enum FaultInjection: Sendable {
   }
 
   private static let installation = Blueprint(Samples.wanted())
-    .installation(Samples.spec.nodes[4], installer: Samples.sum)
+    .installation(Samples.spec.nodes[4], files: Samples.served)
 
   private static func install(_ state: String) -> FaultInjection {
     let text = InstallReport.text(.init(state: state, dcos: "absent", roles: ""))

@@ -73,7 +73,7 @@ import Testing
 
   private static let installation = Installation(
     role: .agent, version: Cluster.version, bootstrapURL: Cluster.url,
-    installer: Cluster.served, inputs: "x 1")
+    files: Cluster.served, inputs: "x 1")
 
   private static let bootstrapTasks: [NodeTask] = [
     .shell("echo 1 2 3"), .awaitCloudInit, .clock,
@@ -98,8 +98,8 @@ import Testing
     scripts: [
       UpgradeScript(
         release: "1.11.2", target: "1.13.7", path: "/upgrade/1/dcos_node_upgrade.sh",
-        sum: Cluster.served.description)
-    ])
+        sum: Cluster.served.installer.description)
+    ], files: Cluster.served)
 
   private static let masterTasks: [NodeTask] =
     [
@@ -109,7 +109,7 @@ import Testing
       .install(
         Installation(
           role: .master, version: Cluster.version, bootstrapURL: Cluster.url,
-          installer: Cluster.served, inputs: "x 1")),
+          files: Cluster.served, inputs: "x 1")),
       .readQuorum(masters: (2...4).map { SmallWorld.node($0).address }),
       .listAgents(at: master.address), .describe, .claim(Adoption(claim: "x")),
       .lease(.read),
@@ -131,7 +131,7 @@ import Testing
       .backUp(BackupRequest(of: "x", master: master.address)),
       .restore(RestoreRequest(.space, on: master, of: Samples.spec)),
       .setUpDisks(DiskSetup([], role: .master)), .stepClock(to: nil), .repairZooKeeper(.reset),
-      .rerunUnits([]),
+      .rerunUnits([]), .restartUnits([]),
       .repairMesos(.inspectAgent), .setAttributes(AttributeRequest(.end, "", role: .agent)),
     ]
 
@@ -168,7 +168,7 @@ import Testing
         task: .trial(TrialRequest(.check, run: "up-1", at: node.address)), node: node,
         output: TrialReport.text(HTTPResult(http: 403, url: services.url, text: "no"))),
       Sample(
-        task: .stagePackages(url: Cluster.url), node: node,
+        task: .stagePackages(url: Cluster.url, Cluster.served), node: node,
         output: StageReport(.failed, detail: "no").text),
       Sample(
         task: .releaseInstances([], at: node.address), node: node,
@@ -266,7 +266,8 @@ import Testing
     case .stagePackages: return clean([try StageReport(result, on: name).detail])
     case .seal: try SealReport.check(result, on: name)
     case .restore: return clean([try RestoreReport(result, on: name).kept])
-    case .setUpDisks, .stepClock, .rerunUnits, .repairZooKeeper, .repairMesos, .setAttributes:
+    case .setUpDisks, .stepClock, .rerunUnits, .repairZooKeeper, .repairMesos, .setAttributes,
+      .restartUnits:
       return clean([try MaintenanceReport(result, of: "maintenance", on: name).detail])
     case .describe:
       let own = try NodeDescription(result, on: "\(name)")

@@ -56,7 +56,8 @@ import Testing
         "generate", .generate(.init(directory: "/root/dcos", installer: Samples.sum, inputs: "abc"))
       ),
       ("fetch", .fetchServed(url: "http://10.1.1.8:8080")),
-      ("stage-packages", .stagePackages(url: "http://10.1.1.8:8080")),
+      ("stage-packages", .stagePackages(url: "http://10.1.1.8:8080", Samples.served)),
+      ("restart-units", .restartUnits(["docker.service"])),
       ("fetch-packages", .fetchPackages(upgrade)), ("upgrade", .upgrade(upgrade)),
       ("back-up", .backUp(BackupRequest(of: "it's", includesData: true))),
       ("restore", .restore(RestoreRequest(.stage, on: Samples.spec.nodes[1], of: Samples.spec))),
@@ -90,7 +91,7 @@ import Testing
       guard role != .bootstrap else { continue }
       let installation = Installation(
         role: role, version: version, bootstrapURL: "http://10.1.1.8:8080",
-        installer: Samples.sum, inputs: "version 1\nx 'y' $z")
+        files: Samples.served, inputs: "version 1\nx 'y' $z")
       tasks.append(("preflight-\(role.rawValue)", .preflight(installation)))
       tasks.append(("install-\(role.rawValue)", .install(installation)))
     }

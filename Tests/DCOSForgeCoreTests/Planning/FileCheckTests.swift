@@ -1,6 +1,7 @@
 import Testing
 
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
@@ -34,5 +35,28 @@ import Testing
     let plan = Planner(wanted, observed: Samples.complete(wanted)).plan()
     #expect(plan.refusals.isEmpty && !plan.hasChanges)
     #expect(plan.warnings.count == usual.count + 1)
+  }
+
+  @Test func baseImageThatEveryUserCanReadIsReportedWithTheCommandThatClosesIt() {
+    let wanted = Samples.wanted()
+    var observed = Samples.complete(wanted)
+    let base = Blueprint(wanted).baseVolume
+    var volume = VolumeRecord(
+      name: base.name, capacity: base.capacity, allocation: base.capacity, modified: nil)
+    for isReadable in [false, true] {
+      volume.isWorldReadable = isReadable
+      observed.only.files["/pool/\(base.name)"] = volume
+      let warnings = Planner(wanted, observed: observed).plan().warnings
+      #expect(warnings.contains { $0.contains("chmod 600 /pool/base-") } == isReadable)
+    }
+  }
+
+  @Test func bootstrapNodeOfAnEarlierReleaseRecordsItsChecksumsWithoutGeneratingAgain() throws {
+    var observed = Samples.complete()
+    let bootstrap = Samples.name("lxcm02")
+    guard case .facts(var facts)? = observed.nodes[bootstrap] else { throw Self.damage }
+    facts.served = ServedFiles(installer: Samples.sum, others: [:])
+    observed.nodes[bootstrap] = .facts(facts)
+    #expect(Samples.plan(.up(), on: observed).steps.map(\.id.kind) == [.serve, .health])
   }
 }

@@ -38,7 +38,8 @@ import Testing
       }
     let after = row.after.isEmpty ? "" : "after \(text(row.after)), regardless of outcome"
     let waits = [text(row.requires), after].filter { !$0.isEmpty }.joined(separator: "; ")
-    let data = row.input.map { "← \($0.rawValue)" } ?? row.output.map { "→ \($0.rawValue)" }
+    let inputs = row.inputs.map(\.rawValue).joined(separator: ", ")
+    let data = inputs.isEmpty ? row.output.map { "→ \($0.rawValue)" } : "← \(inputs)"
     return "| \(row.kind.rawValue) | \(row.stage.rawValue) | \(extent) "
       + "| \(waits.isEmpty ? "–" : waits) | \(data ?? "–") |"
   }

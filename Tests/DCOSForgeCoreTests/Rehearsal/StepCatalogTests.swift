@@ -302,8 +302,17 @@ import Testing
     var rotating = customized(Samples.wanted())
     let master = Samples.name("lxzk01")
     rotating.keys.hosts[master]?.next = Samples.wanted().keys.hosts[Samples.name("lxzk02")]?.key
+    var stale = Samples.complete()
+    for case (let name, .facts(var facts)) in stale.nodes {
+      facts.staleUnits = [Preparation.dockerUnit]
+      facts.prerequisites.append(PrerequisiteRecord(item: "proxy", state: .missing))
+      stale.nodes[name] = .facts(facts)
+    }
+    var proxied = Samples.wanted().adding("use_proxy: 'true'")
+    proxied.spec.nodes[4].attributes = ["rack:r2"]
     let plans = [
       Planner(rotating, observed: full, Request(.snapshot(.updateKeys, name: "a"))).plan(),
+      Planner(proxied, observed: stale).plan(),
       migrationPlan, Samples.plan(.up(), on: lost), Planner(resized, observed: failed).plan(),
       Samples.plan(.snapshot(.restore, name: "a"), on: poolless),
       Samples.plan(.repair(.machines(rebooting: [Samples.name("lxb001")])), on: unfinished),
@@ -411,16 +420,19 @@ import Testing
       let runner = StepRunner(
         plan, blueprint: Blueprint(wanted), context: context,
         connections: NodeConnections(spec, keys: wanted.keys, shell: context.shell), hosts: [:],
-        servedInstaller: nil)
+        servedFiles: nil)
       for planned in plan.steps {
         let fields = Mirror(reflecting: try runner.step(for: planned)).children.map(\.value)
-        let inputs = fields.compactMap {
-          ($0 as? StepInput<SHA256Sum>)?.name ?? ($0 as? NodeUpgrade)?.scripts.name
+        let inputs = fields.flatMap { field -> [StepValue] in
+          if let upgrade = field as? NodeUpgrade {
+            return [upgrade.scripts.name, upgrade.files.name]
+          }
+          return (field as? StepInput<ServedFiles>).map { [$0.name] } ?? []
         }
         let outputs = fields.compactMap {
-          ($0 as? StepOutput<SHA256Sum>)?.name ?? ($0 as? StepOutput<[UpgradeScript]>)?.name
+          ($0 as? StepOutput<ServedFiles>)?.name ?? ($0 as? StepOutput<[UpgradeScript]>)?.name
         }
-        #expect(inputs.first == planned.id.kind.row.input, "\(planned.id)")
+        #expect(inputs == planned.id.kind.row.inputs, "\(planned.id)")
         #expect(outputs.first == planned.id.kind.row.output, "\(planned.id)")
       }
     }

@@ -120,8 +120,8 @@ import Testing
   /// Returns the event that starts the first agent's installation with the served installer.
   private static func agentInstallation(_ world: SimulatedWorld) throws -> WorldEvent {
     let node = try #require(spec.nodes(.agent).first)
-    let installer = SimulatedCluster.installer(of: blueprint.generation.inputs)
-    let installation = blueprint.installation(node, installer: installer)
+    let files = SimulatedCluster.servedFiles(of: blueprint.generation.inputs)
+    let installation = blueprint.installation(node, files: files)
     return WorldEvent(
       moment: world.now, kind: .taskStarted(node.name, .install(installation)))
   }
@@ -162,14 +162,14 @@ import Testing
     let world = try complete().cluster.state
     var state = InvariantState(Self.spec, secret: Self.secret)
     let node = try #require(Self.spec.nodes(.master).first)
-    func violation(_ sum: SHA256Sum) -> String? {
-      let installation = Self.blueprint.installation(node, installer: sum)
+    func violation(_ files: ServedFiles) -> String? {
+      let installation = Self.blueprint.installation(node, files: files)
       let started = WorldEvent.Kind.taskStarted(node.name, .preflight(installation))
       return state.evaluate(WorldEvent(moment: world.now, kind: started), world)
     }
     #expect(
-      violation(SimulatedCluster.installer(of: Self.blueprint.generation.inputs)) == nil)
-    #expect(violation(Samples.sum)?.hasPrefix("unchecked: ") == true)
+      violation(SimulatedCluster.servedFiles(of: Self.blueprint.generation.inputs)) == nil)
+    #expect(violation(Samples.served)?.hasPrefix("unchecked: ") == true)
   }
 
   @Test func installingAnAgentWhileAMasterAwaitsQuorumVerificationIsAViolation() throws {

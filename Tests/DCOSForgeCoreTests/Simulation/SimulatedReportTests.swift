@@ -20,7 +20,7 @@ import Testing
   private static func installation(_ role: NodeRole) -> Installation {
     Installation(
       role: role, version: Cluster.version, bootstrapURL: Cluster.url,
-      installer: Cluster.served, inputs: "version 1\nx 'y' $z")
+      files: Cluster.served, inputs: "version 1\nx 'y' $z")
   }
 
   private static func facts(

@@ -35,6 +35,22 @@ import Testing
     #expect(error?.code == .imageChecksum && error?.advice.contains(".source") == false)
   }
 
+  @Test(arguments: [
+    ("http://mirror/a", true), ("https://downloads.dcos.io/a", true), ("https://mirror/a", false),
+    ("https://jo@Downloads.Mesosphere.com.:443/a", true), ("/local/a", false),
+  ])
+  func downloadFromPlainHTTPOrTheVendorNeedsAChecksum(url: String, isRefused: Bool) throws {
+    for artifact in [Artifact.image, .installer, .nginxArchive] {
+      let refusal = artifact.refusal(of: Samples.sum, from: ArtifactSource(url))
+      #expect((refusal?.advice.hasSuffix("sha256: \(Samples.sum)") == true) == isRefused)
+      let pinned = ArtifactSource(url, sha256: Samples.sum)
+      #expect(artifact.refusal(of: Samples.sum, from: pinned) == nil)
+    }
+    let published = try #require(
+      SHA256Sum("f42800c773a79c8fa4b5ae837626805ac67420d388433bbc9891520b17668ba9"))
+    #expect(Artifact.installer.refusal(of: published, from: ArtifactSource(url)) == nil)
+  }
+
   @Test func fetchRejectsAFIFOWithoutBlocking() async throws {
     let scratch = try Scratch()
     let artifacts = Artifacts(cache: scratch.file("cache"))

@@ -19,7 +19,7 @@ import Testing
     return StepRunner(
       Plan(steps: []), blueprint: Blueprint(wanted), context: context,
       connections: NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell),
-      hosts: [:], servedInstaller: nil)
+      hosts: [:], servedFiles: nil)
   }
 
   /// The step must fail, rather than pass as one that had nothing to do.
@@ -48,14 +48,17 @@ import Testing
       }
       return found
     }
-    for row in StepCatalog.rows where row.input != nil {
-      let producer = try #require(StepCatalog.rows.first { $0.output == row.input })
-      #expect(requirements(of: row.kind).contains(producer.kind), "\(row.kind.rawValue)")
+    // Only a layer that stages packages reads its input, so the planner adds that dependency.
+    for row in StepCatalog.rows where ![.layerBuilder, .preparedLayer].contains(row.kind) {
+      for input in row.inputs {
+        let producer = try #require(StepCatalog.rows.first { $0.output == input })
+        #expect(requirements(of: row.kind).contains(producer.kind), "\(row.kind.rawValue)")
+      }
     }
   }
 
   @Test func readingStepInputBeforeEarlierStepProducesItThrowsInternalError() throws {
-    let output = StepOutput<Int>(.installerChecksum)
+    let output = StepOutput<Int>(.checksums)
     let input = output.input
     #expect(try #require(throws: ForgeError.self) { try input.get() }.category == .internalFault)
     output.set(7)

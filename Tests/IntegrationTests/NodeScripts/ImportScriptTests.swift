@@ -192,12 +192,11 @@ import Testing
     async throws
   {
     try node.write("var/stub/served/dcos_install.sh", "list=1f")
-    try node.write("var/stub/served/cluster-package-list.latest", "1f")
-    try node.write(
-      "var/stub/served/package_lists/1f.package_list.json", #"["dcos-config--setup_\#(served)"]"#)
+    try InstallSandbox.publish(
+      ["dcos-config--setup_\(served)", "mesos--1"], in: "var/stub/served", of: node)
     let result = try await run(
       .inspectServed(url: InstallSandbox.url), before: InstallSandbox.serve("/var/stub/served"))
     let found = try? ServedInstallation(result, url: InstallSandbox.url, on: name)
-    #expect(found?.installer == (isAccepted ? SHA256Sum(hashing: Array("list=1f".utf8)) : nil))
+    #expect(try found?.files == (isAccepted ? InstallSandbox.checksums(of: node) : nil))
   }
 }

@@ -11,6 +11,7 @@ import Testing
 @Suite(.limited(.io), .needs(.sandbox)) struct InstallScriptTests {
   private static let installer = """
     #!/bin/bash
+    \(InstallSandbox.installerURLs)
     echo "run $*" >>/var/stub/runs
     echo 'Starting DC/OS Install Process'
     . /var/stub/behaviour
@@ -28,14 +29,16 @@ import Testing
     """
 
   private let sandbox: InstallSandbox
-  private let installation = Installation(
-    role: .master, version: DCOSVersion(1, 11, 2), bootstrapURL: InstallSandbox.url,
-    installer: SHA256Sum(hashing: Array(installer.utf8)), inputs: "version 1\nx 'y' $z")
+  private let installation: Installation
 
   init() throws {
     sandbox = try InstallSandbox()
     try sandbox.node.write("var/stub/served/dcos_install.sh", Self.installer)
+    try InstallSandbox.publish(["mesos--1"], in: "var/stub/served", of: sandbox.node)
     try sandbox.setStubBehavior(Self.good)
+    installation = Installation(
+      role: .master, version: DCOSVersion(1, 11, 2), bootstrapURL: InstallSandbox.url,
+      files: try InstallSandbox.checksums(of: sandbox.node), inputs: "version 1\nx 'y' $z")
   }
 
   private func install(
@@ -182,7 +185,7 @@ import Testing
     let error = try #require(error)
     #expect(error.category == .step && error.disposition == .afterFix)
     #expect(error.observed.contains("10.1.1.49:8000/dcos_install.sh"))
-    #expect(error.observed.contains(installation.installer.description))
+    #expect(error.observed.contains(installation.files.installer.description))
     #expect(sandbox.runs.isEmpty)
     #expect(sandbox.node.read("var/lib/dcosforge/installer/dcos_install.sh") == nil)
   }
@@ -195,6 +198,42 @@ import Testing
     try expectRefusal(#expect(throws: ForgeError.self) { try read(result) })
     #expect(sandbox.node.read("var/lib/dcosforge/installed") == nil)
     #expect(try !sandbox.node.takeCalls().contains { $0.hasPrefix("systemd-run") })
+  }
+
+  @Test(arguments: [
+    "packages/mesos/mesos--1.tar.xz", "package_lists/1f.package_list.json",
+    "bootstrap/b.bootstrap.tar.xz",
+  ])
+  func installerDoesNotRunIfAnyServedFileIsAltered(_ path: String) async throws {
+    try sandbox.node.write("var/stub/served/\(path)", "altered")
+    let result = try await sandbox.node.run(
+      NodeTask.install(installation).script, before: InstallSandbox.serve("/var/stub/served"))
+    let error = try #require(throws: ForgeError.self) { try read(result) }
+    #expect(error.summary.hasPrefix("checksum mismatch") && error.observed == path)
+    #expect(sandbox.runs.isEmpty && sandbox.node.read("var/lib/dcosforge/installed") == nil)
+  }
+
+  /// A server could answer a second request differently.
+  @Test func setupReadsOnlyTheVerifiedCopiesWhichAreDeletedAfterward() async throws {
+    let setup = """
+      echo altered | tee /var/stub/served/{bootstrap,packages/*}/* >/dev/null
+      url=$(cat /etc/mesosphere/setup-flags/repository-url)
+      curl -q -s --noproxy '*' $archive $url/packages/mesos/mesos--1.tar.xz >/var/stub/read
+
+      """
+    try sandbox.setStubBehavior(setup + Self.good)
+    #expect(try await install().state == "installed")
+    #expect(sandbox.node.read("var/stub/read") == "bmesos--1")
+    let left = try await sandbox.node.run("ls /var/lib/dcosforge/installer")
+    #expect(left.standardOutput == "dcos_install.sh\n")
+  }
+
+  @Test func installerWhoseDownloadsCannotBeRedirectedIsNotRun() async throws {
+    try sandbox.node.write("var/stub/served/dcos_install.sh", "echo other >>/var/stub/runs\n")
+    var unknown = installation
+    unknown.files = try InstallSandbox.checksums(of: sandbox.node)
+    let error = await #expect(throws: ForgeError.self) { try await install(unknown) }
+    #expect(error?.observed.contains("unknown format") == true && sandbox.runs.isEmpty)
   }
 
   @Test func resumedInstallRejectsInstallerWithWrongChecksum() async throws {

@@ -8,11 +8,14 @@ import Testing
 
 /// Tests of the bootstrap node's container that serves DC/OS's files, and of fetching them.
 @Suite(.limited(.io), .needs(.sandbox)) struct ServeScriptTests {
+  private static let served = "root/dcos/genconf/serve"
+  private static let packages = ["dcos-config--setup_2", "mesos--2"]
   private let sandbox: InstallSandbox
 
   init() throws {
     sandbox = try InstallSandbox()
     try sandbox.node.write("root/dcos/genconf/serve/dcos_install.sh", "echo install\n")
+    try InstallSandbox.publish(Self.packages, in: Self.served, of: sandbox.node)
     try sandbox.node.write("root/nginx.tar", "sha256:11\n")
   }
 
@@ -40,9 +43,30 @@ import Testing
   @Test func startingNginxLoadsItsImageFromTheArchiveAndRunsTheContainer() async throws {
     let report = try read(await sandbox.node.run(script()))
     #expect(report.reason == "the container does not exist")
-    #expect(report.installer == SHA256Sum(hashing: Array("echo install\n".utf8)))
+    #expect(try report.files == InstallSandbox.checksums(in: Self.served, of: sandbox.node))
     let calls = try sandbox.node.takeCalls()
     #expect(calls.contains("docker load -i") && calls.contains("docker run -d"))
+  }
+
+  @Test func earlierConfigurationIsWithdrawnAndOtherPackagesStay() async throws {
+    let old = ["dcos-config--setup_1", "custom-check-bins--1", "mesos--1"]
+    try InstallSandbox.publish(old, in: Self.served, of: sandbox.node)
+    try InstallSandbox.publish(Self.packages, in: Self.served, of: sandbox.node)
+    #expect(try !read(await sandbox.node.run(script())).files.listing.contains("1.tar.xz"))
+    let left = try await sandbox.node.run("cat /\(Self.served)/packages/*/*").standardOutput
+    #expect(left == "dcos-config--setup_2mesos--1mesos--2")
+  }
+
+  @Test func packageThatChangesOnTheBootstrapNodeKeepsItsRecordedChecksum() async throws {
+    let generated = try read(await sandbox.node.run(script())).files
+    try sandbox.node.write("\(Self.served)/packages/mesos/mesos--2.tar.xz", "altered")
+    #expect(try read(await sandbox.node.run(script())).files == generated)
+  }
+
+  @Test func installationThatLacksAPackageIsNotServed() async throws {
+    try sandbox.node.remove("\(Self.served)/packages/mesos")
+    let result = try await sandbox.node.run(script())
+    expectError(.step, "genconf/serve lacks a file") { try read(result) }
   }
 
   /// DC/OS's installation files must not be reachable through the bootstrap node's other networks.
@@ -66,8 +90,7 @@ import Testing
 
   @Test(arguments: [
     (
-      "rm -r /root/dcos/genconf/serve; mkdir /root/dcos/genconf/serve; "
-        + "echo new >/root/dcos/genconf/serve/dcos_install.sh",
+      "cd /root/dcos/genconf; mv serve old; cp -r old serve; rm -r old",
       "the served directory was replaced after the container started"
     ),
     ("echo sha256:22 >/var/stub/image", "the container uses a different image"),

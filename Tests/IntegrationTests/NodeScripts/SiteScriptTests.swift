@@ -11,6 +11,7 @@ import Testing
 @Suite(.limited(.io), .needs(.sandbox, .openssl)) struct SiteScriptTests {
   private static let proxy = "http://jo:p%40ss@proxy:3128"
   private static let dropIn = "etc/systemd/system/docker.service.d/dcosforge-proxy.conf"
+  private static let settings = "etc/dcosforge-proxy.env"
   private static let anchor = "etc/pki/ca-trust/source/anchors/dcosforge.crt"
 
   /// Creates a self-signed certificate at `/root/NAME.pem` and returns its text.
@@ -41,16 +42,14 @@ import Testing
     let calls = try sandbox.takeCalls().filter { $0.hasPrefix("yum") || $0.hasPrefix("update-ca") }
     #expect(calls.first == "update-ca-trust" && !calls.joined().contains("p%40ss"))
     #expect(sandbox.read("var/stub/yum-proxy") == "\(Self.proxy) a,.b\n")
-    #expect(sandbox.read(Self.dropIn)?.contains("HTTPS_PROXY=http://jo:p%%40ss@proxy:3128") == true)
-    let mode = try FileManager.default.attributesOfItem(
-      atPath: sandbox.root.appending(path: Self.dropIn).path)[.posixPermissions]
-    #expect((mode as? NSNumber)?.intValue == 0o600)
+    #expect(sandbox.read(Self.dropIn) == "[Service]\nEnvironmentFile=/\(Self.settings)\n")
+    #expect(sandbox.read(Self.settings)?.contains("HTTPS_PROXY=\"\(Self.proxy)\"\n") == true)
     #expect(sandbox.read(Self.anchor) == preparation.certificates + "\n")
     #expect(
       try await PrepareFixtures.facts(sandbox, preparation).prerequisites.filter(\.needsFix) == [])
 
     _ = try await PrepareFixtures.prepare(sandbox)
-    #expect(sandbox.read(Self.dropIn) == nil && sandbox.read(Self.anchor) == nil)
+    #expect([Self.dropIn, Self.settings, Self.anchor].compactMap(sandbox.read) == [])
     #expect(try sandbox.takeCalls().contains("systemctl restart docker.service"))
   }
 
@@ -92,6 +91,62 @@ import Testing
     _ = try sandbox.takeCalls()
     #expect(try await PrepareFixtures.prepare(sandbox, preparation)["proxy"]?.state == .fixed)
     #expect(try !sandbox.takeCalls().contains("systemctl restart docker.service"))
+  }
+
+  @Test func onlyRootCanReadThePasswordsOfProxyAndRepositories() async throws {
+    var (sandbox, preparation) = try await prepared()
+    preparation.givesProxyToDCOS = true
+    preparation.packages.repositories = [
+      .init(id: "site", baseURL: "https://jo:p%40ss@mirror/el7", checksSignatures: false)
+    ]
+    let modes = "stat -c %a $(grep -rl p%40ss /etc)"
+    // An earlier release left the repository's file readable.
+    for before in ["", "chmod 644 /etc/yum.repos.d/*"] {
+      _ = try await sandbox.run(before)
+      _ = try await PrepareFixtures.prepare(sandbox, preparation)
+      #expect(try await sandbox.run(modes).standardOutput == "600\n600\n")
+    }
+    let agent = "etc/systemd/system/dcos-mesos-slave.service.d/dcosforge-proxy.conf"
+    #expect(sandbox.read(agent)?.contains(Self.settings) == true)
+  }
+
+  @Test func unitIsStaleUntilItHasRestartedWithTheConfiguredSettings() async throws {
+    let (sandbox, site) = try await prepared()
+    _ = try await PrepareFixtures.prepare(sandbox)
+    try sandbox.write("opt/mesosphere/active/dcos-config", "")
+    try sandbox.write("etc/mesosphere/roles/master", "")
+    try sandbox.unit("dcos-cosmos", active: "active")
+    try sandbox.program(
+      "usr/local/sbin/systemctl",
+      "[ \"$3\" != MainPID ] || { echo MainPID=$(cat /var/stub/pid); exit; }\n"
+        + NodeStubs.systemctl)
+    func stale(_ preparation: Preparation) async throws -> [String] {
+      let request = FactsRequest(
+        role: .master, preparation: preparation, time: TimeSettings(servers: []))
+      let result = try await sandbox.run(
+        NodeTask.facts(request).script, before: "mount --bind /var/stub/environ /proc/1/environ")
+      return try FactsReport(result, on: PrepareFixtures.node).staleUnits
+    }
+    let none = PrepareFixtures.preparation()
+    var proxy = none
+    proxy.proxy = site.proxy
+    try sandbox.write("var/stub/pid", "1")
+    try sandbox.write("var/stub/environ", "HTTPS_PROXY=http://own:1\0")
+    #expect(try await stale(none) == [], "the operator's own proxy is left alone")
+    #expect(try await stale(proxy) == ["docker.service"])
+    try sandbox.write("var/stub/environ", "HTTPS_PROXY=\(Self.proxy)\0NO_PROXY=a,.b\0")
+    #expect(try await stale(proxy) == [])
+
+    var wanted = site
+    wanted.givesProxyToDCOS = true
+    for preparation in [wanted, none] {
+      try sandbox.write("var/stub/pid", "1")
+      #expect(try await stale(preparation) == ["docker.service", "dcos-cosmos.service"])
+      _ = try await PrepareFixtures.prepare(sandbox, preparation)
+      #expect(try await stale(preparation) == ["docker.service", "dcos-cosmos.service"])
+    }
+    try sandbox.write("var/stub/pid", "2")
+    #expect(try await stale(none) == [])
   }
 
   private func run(_ script: OperatorScript, in sandbox: InstallSandbox, before: String = "")

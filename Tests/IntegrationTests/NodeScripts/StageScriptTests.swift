@@ -16,15 +16,9 @@ import Testing
   private static let packages = ["java--1", "mesos--2", "pkgpanda--3"]
   private static let configuration = ["custom-check-bins--4", "dcos-config--setup_5"]
 
-  /// The lines of the real `dcos_install.sh` that the staging script parses.
   private static let installer = """
     #!/bin/bash
-    cat <<'EOF' > "/etc/mesosphere/setup-flags/cluster-package-list"
-    \(listID)
-
-    EOF
-    # ConditionPathExists=!/opt/mesosphere/active/
-    # \(InstallSandbox.url)/bootstrap/\(bootstrapID).bootstrap.tar.xz
+    \(InstallSandbox.installerURLs)
     echo "found $(cat /opt/mesosphere/packages/*/file 2>/dev/null | tr '\\n' ' ')" >>/var/stub/runs
     . /var/stub/behaviour
     """
@@ -54,6 +48,7 @@ import Testing
   private static func id(of digit: String) -> String { String(repeating: digit, count: 40) }
 
   private let sandbox: InstallSandbox
+  private var files = Samples.served
   private var node: NodeSandbox { sandbox.node }
 
   init() async throws {
@@ -64,6 +59,7 @@ import Testing
     try list(Self.packages + Self.configuration)
     try sandbox.setStubBehavior(Self.good)
     try #require(try await node.run(Self.archives).succeeded)
+    files = try InstallSandbox.checksums(of: node)
   }
 
   private func list(_ ids: [String]) throws {
@@ -77,14 +73,14 @@ import Testing
 
   private func stage(before: String = "") async throws -> StageReport {
     try StageReport(
-      try await run(.stagePackages(url: InstallSandbox.url), before: before),
+      try await run(.stagePackages(url: InstallSandbox.url, files), before: before),
       on: Samples.name("lxzk01"))
   }
 
   private func install(usesStagedPackages: Bool = true) async throws -> InstallReport.Record {
     var installation = Installation(
       role: .master, version: DCOSVersion(1, 11, 2), bootstrapURL: InstallSandbox.url,
-      installer: SHA256Sum(hashing: Array(Self.installer.utf8)), inputs: "version 1")
+      files: try InstallSandbox.checksums(of: node), inputs: "version 1")
     installation.usesStagedPackages = usesStagedPackages
     return try NodeReport(try await run(.install(installation)), of: "installing")
       .record("install-result", of: "installing")
@@ -114,7 +110,7 @@ import Testing
     #expect(try await stage() == StageReport(.skipped, detail: "DC/OS is installed"))
   }
 
-  enum Mismatch: CaseIterable { case noManifest, partialManifest, otherPackages, turnedOff, link }
+  enum Mismatch: CaseIterable { case noManifest, earlierRelease, otherPackages, turnedOff, link }
 
   @Test(arguments: Mismatch.allCases)
   func installDiscardsPreUnpackedPackagesThatAreIncompleteOrUnusable(_ mismatch: Mismatch)
@@ -123,8 +119,10 @@ import Testing
     try #require(try await stage().state == .staged)
     switch mismatch {
     case .noManifest: try node.remove(Self.manifest)
-    case .partialManifest: try node.write(Self.manifest, Self.bootstrapID + "\njava--1\n")
-    case .otherPackages: try list(Self.packages + ["marathon--6"])
+    // dcosforge up to 0.5.0 staged packages without verifying them.
+    case .earlierRelease:
+      try node.write(Self.manifest, ([Self.bootstrapID] + Self.packages).joined(separator: "\n"))
+    case .otherPackages: try node.write("var/stub/served/packages/mesos/mesos--2.tar.xz", "other")
     case .turnedOff: break
     case .link: _ = try await node.run("mkdir /var/dcos && ln -s /var/dcos /opt/mesosphere")
     }
@@ -165,10 +163,10 @@ import Testing
     #expect(entries("opt/mesosphere") == ["active", "packages"])
   }
 
-  @Test func truncatedPackageArchiveFailsPreUnpackingAndLeavesNoFiles() async throws {
+  @Test func alteredPackageFailsPreUnpackingAndLeavesNoFiles() async throws {
     let archive = "/var/stub/served/packages/mesos/mesos--2.tar.xz"
-    let report = try await stage(before: "head -c -8 \(archive) >/tmp/cut; mv /tmp/cut \(archive)")
-    #expect(report.state == .failed && report.detail.contains("mesos--2"), "\(report)")
+    let report = try await stage(before: "cp /var/stub/served/packages/java/* \(archive)")
+    #expect(report.state == .failed && report.detail.contains("checksum mismatch"), "\(report)")
     #expect(entries("opt") == [])
   }
 
@@ -176,8 +174,6 @@ import Testing
     ("mkdir /opt/mesosphere; mount -t tmpfs none /opt/mesosphere", "already exists"),
     ("ln -s /nowhere /opt/mesosphere", "already exists"),
     ("mount -t tmpfs -o size=4k none /opt; echo >/opt/full", "MiB free"),
-    ("sed -i /ConditionPath/d /var/stub/served/dcos_install.sh", "unknown format"),
-    ("echo '[\"../etc--1\"]' | tee /var/stub/served/package_lists/* >/dev/null", "unknown format"),
     ("rm /var/stub/served/bootstrap/*.json", "sizes of the archives"),
   ])
   func preUnpackingPackagesIsSkippedWithReasonWhenPreconditionIsNotMet(

@@ -28,7 +28,8 @@ import Testing
       [[ $id != -* ]] || continue
       if [ $command = fetch ]; then
         [ ! -e /var/stub/no-packages ] || { echo "ERROR: Unable to fetch package $id" >&2; exit 1; }
-        mkdir -p packages/$id
+        url=${1#*=}/packages/${id%%--*}/$id.tar.xz
+        [ -d packages/$id ] || curl -q -fs --noproxy '*' --create-dirs -o packages/$id/file $url
       else
         ln -sfn ../packages/$id active/${id%%--*}
       fi
@@ -38,7 +39,7 @@ import Testing
     """
 
   private let sandbox: InstallSandbox
-  private let upgrade = Upgrade(
+  private var upgrade = Upgrade(
     bootstrapURL: InstallSandbox.url, inputs: "version 1.12.5\nx y",
     scripts: [
       UpgradeScript(
@@ -62,6 +63,8 @@ import Testing
     try node.write("etc/mesosphere/roles/master", "")
     try node.write("var/lib/dcosforge/installed", "version 1.11.13\nx y\n")
     try node.write("var/stub/start", "")
+    try InstallSandbox.publish(["dcos-metadata--2", "mesos--2"], in: "var/stub/served", of: node)
+    upgrade.files = try InstallSandbox.checksums(of: node)
   }
 
   private static let activateOldPackages =
@@ -129,7 +132,11 @@ import Testing
       echo original >$p/bin/detect_ip; tar -cf $s/dcos-config--1.tar.xz -C $p .
       touch -d yesterday etc/expanded.config.json; echo edited >bin/detect_ip; cd /
       """
-    _ = try await run(before: edit).get()
+    _ = try await sandbox.node.run(edit)
+    await expectError(.step, "upgrading DC/OS failed") { try await run(before: "").get() }
+    var upgrade = upgrade
+    upgrade.files = try InstallSandbox.checksums(of: sandbox.node)
+    _ = try await run(.upgrade(upgrade), before: "").get()
     #expect(sandbox.node.read("opt/mesosphere/bin/detect_ip") == "original\n")
     #expect(sandbox.node.read("var/lib/dcosforge/detect_ip.edited") == "edited\n")
   }
@@ -221,11 +228,28 @@ import Testing
       bootstrapURL: upgrade.bootstrapURL, inputs: upgrade.inputs,
       scripts: upgrade.scripts.map {
         UpgradeScript(release: "1.12.5", target: "1.13.7", path: $0.path, sum: $0.sum)
-      })
+      }, files: upgrade.files)
     let fetched = "ln -sfn ../packages/mesos--1 /opt/mesosphere/active/mesos\n"
     #expect(try await !run(.fetchPackages(other), before: fetched).get().changed)
     #expect(
       try await run(.fetchPackages(other), before: torn + "fetch.key\n").get().changed)
+  }
+
+  @Test(arguments: [false, true]) func alteredPackageIsNeitherFetchedNorActivated(swaps: Bool)
+    async throws
+  {
+    try sandbox.node.write("var/stub/served/packages/mesos/mesos--2.tar.xz", "altered")
+    await expectError(.step, "checksum mismatch") {
+      try await run(swaps ? .upgrade(upgrade) : .fetchPackages(upgrade)).get()
+    }
+    #expect(try !sandbox.node.takeCalls().contains { $0.hasPrefix("pkgpanda") })
+    #expect(noted == "version 1.11.13\nx y\n")
+  }
+
+  @Test func upgradeScriptFindsEveryPackageInPlaceAndDownloadsNone() async throws {
+    try sandbox.setStubBehavior("echo altered >/var/stub/served/packages/mesos/mesos--2.tar.xz")
+    #expect(try await run().get().changed)
+    #expect(sandbox.node.read("opt/mesosphere/packages/mesos--2/file") == "mesos--2")
   }
 
   @Test func upgradeScriptWithWrongChecksumIsNotRun() async throws {

@@ -107,8 +107,26 @@ import Testing
       attributes: [.posixPermissions: 0o700])
   }
 
-  private func fetch(_ url: String) async throws -> SHA256Sum {
-    try await Artifacts(cache: cache).fetch(ArtifactSource(url), as: .image).sum
+  /// Downloads without a checksum, and returns the one that the refusal then shows.
+  private func fetch(_ url: String) async throws -> SHA256Sum? {
+    do throws(ForgeError) {
+      _ = try await Artifacts(cache: cache).fetch(ArtifactSource(url), as: .image)
+      return nil
+    } catch {
+      guard let line = error.advice.firstMatch(of: /sha256: (\w{64})/) else { throw error }
+      return SHA256Sum(line.1)
+    }
+  }
+
+  @Test func plainHTTPDownloadIsRefusedUntilItsChecksumIsSetAndIsNotDownloadedAgain() async throws {
+    let server = try await Server(serving: new)
+    let artifacts = Artifacts(cache: cache)
+    let sum = try await fetch(server.url)
+    #expect(sum == SHA256Sum(hashing: new))
+    #expect(!artifacts.isAvailableLocally(ArtifactSource(server.url, sha256: Samples.sum)))
+    #expect(
+      try await artifacts.fetch(ArtifactSource(server.url, sha256: sum), as: .image).sum == sum)
+    #expect(server.requests == [0])
   }
 
   private func path(of url: String) -> String {
@@ -174,6 +192,7 @@ import Testing
     }
     var source = ArtifactSource(scratch.file("absent"))
     source.fallbackURL = server.url + "/held"
+    source.sha256 = SHA256Sum(hashing: new)
     #expect(try await artifacts.fetch(source, as: .image).sum == SHA256Sum(hashing: new))
     #expect(seen.withLock { $0.contains { $0[0] > 0 && $0[1] == Int64(new.count) } })
   }
@@ -233,10 +252,11 @@ import Testing
     // survives the cache's deletion.
     let urls = wasCached ? [url, url + "-old"] : [url]
     for url in urls where wasCached { try PrivateFile.write(content, to: path(of: url)) }
-    let found = try await artifacts.fetch(ArtifactSource(url), as: .installer)
+    let found = try await artifacts.fetch(
+      ArtifactSource(url, sha256: SHA256Sum(hashing: content)), as: .installer)
     try FileManager.default.removeItem(atPath: cache)
     #expect(found.sum == SHA256Sum(hashing: content))
-    #expect(urls.allSatisfy { artifacts.isAvailableLocally(ArtifactSource($0)) })
+    #expect(urls.allSatisfy { artifacts.isAvailableLocally(ArtifactSource($0, sha256: found.sum)) })
   }
 
   @Test func truncatedDownloadFailsAndIsNotCached() async throws {

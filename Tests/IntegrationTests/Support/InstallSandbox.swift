@@ -1,4 +1,8 @@
+import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
 
 /// A ``NodeSandbox`` in which DC/OS can be generated, served and installed.
 ///
@@ -13,7 +17,7 @@ struct InstallSandbox {
 
   init() throws {
     node = try NodeSandbox()
-    try node.link(["base64", "curl", "findmnt", "sha256sum", "stat", "unshare"])
+    try node.link(["base64", "curl", "findmnt", "sha256sum", "stat", "unshare", "xargs"])
     try node.program("usr/local/sbin/systemctl", Self.systemctl)
     try node.program("usr/local/sbin/systemd-run", Self.systemdRun)
     try node.program("usr/local/sbin/docker", Self.docker)
@@ -29,6 +33,46 @@ struct InstallSandbox {
 
   /// The arguments of each run of a stub DC/OS script.
   var runs: [String] { (node.read("var/stub/runs") ?? "").split(separator: "\n").map(String.init) }
+
+  /// The lines with which DC/OS's `dcos_install.sh` tells its setup where to download from.
+  static let installerURLs = """
+    mkdir -p /etc/mesosphere/setup-flags # /etc/mesosphere/setup-flags/repository-url
+    cat <<'EOF' > "/etc/mesosphere/setup-flags/repository-url"
+    \(url)
+
+    EOF
+    chmod 0644 /etc/mesosphere/setup-flags/repository-url
+
+    mkdir -p /etc/mesosphere/setup-flags
+    archive=\(url)/bootstrap/b.bootstrap.tar.xz
+    """
+
+  /// Writes the files of an installation, except `dcos_install.sh`, as `genconf/serve` has them.
+  static func publish(_ ids: [String], in directory: String, of node: NodeSandbox) throws {
+    let files = [
+      "cluster-package-list.latest": "1f", "package_lists/1f.package_list.json": "\(ids)",
+      "bootstrap.latest": "b", "bootstrap/b.active.json": "[]", "bootstrap/b.bootstrap.tar.xz": "b",
+    ]
+    for (path, text) in files { try node.write("\(directory)/\(path)", text) }
+    for id in ids {
+      try node.write("\(directory)/packages/\(id.split(separator: "--")[0])/\(id).tar.xz", id)
+    }
+  }
+
+  /// Returns the checksums of the installation's files in a directory, as they are now.
+  static func checksums(in directory: String = "var/stub/served", of node: NodeSandbox) throws
+    -> ServedFiles
+  {
+    let root = node.root.appending(path: directory)
+    var sums: [String: SHA256Sum] = [:]
+    for path in try FileManager.default.subpathsOfDirectory(atPath: root.path)
+    where !path.hasSuffix(".latest") {
+      guard let data = try? Data(contentsOf: root.appending(path: path)) else { continue }
+      sums[path] = SHA256Sum(hashing: Array(data))
+    }
+    let installer = sums.removeValue(forKey: "dcos_install.sh") ?? SHA256Sum(hashing: [])
+    return ServedFiles(installer: installer, others: sums)
+  }
 
   func setStubBehavior(_ body: String) throws { try node.write("var/stub/behaviour", body + "\n") }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ForgeConfiguration
+import ForgeRedaction
 import ForgeSupport
 
 struct ConfigShowCommand: ParsableCommand {
@@ -7,27 +8,38 @@ struct ConfigShowCommand: ParsableCommand {
     commandName: "show",
     abstract: "Print the cluster file with all defaults, paths and variables filled in.",
     discussion: """
-      Passwords in URLs are not redacted.
-
       Examples:
         dcosforge config show
         dcosforge config show -c north.yaml -o json
       """)
 
   @OptionGroup var cluster: ClusterOptions
+  @OptionGroup var secrets: SecretOptions
   @OptionGroup var output: OutputOptions
   @OptionGroup var obsoleteVerbose: Obsolete.Verbose
 
   func run() throws {
     let reading = try cluster.read().reading
-    guard let settings = reading.settings else {
+    guard var settings = reading.settings else {
       throw InvalidConfiguration(findings: reading.findings)
     }
+    if !secrets.showSecrets { settings = Self.redacted(settings) }
     let console = Console.standard
     console.print(reading.findings)
     switch output.output {
     case .text: console.printData(ClusterFileText.yaml(settings))
     case .json: console.printDocument(settings)
+    }
+  }
+
+  /// Redacts the URLs, which are the only values of a cluster file that can hold a secret.
+  private static func redacted(_ value: JSONValue) -> JSONValue {
+    switch value {
+    case .string(let text) where text.contains("://"): .string(Redaction().settings(text))
+    case .array(let items): .array(items.map(redacted))
+    case .object(let members):
+      .object(members.map { JSONValue.Member(name: $0.name, value: redacted($0.value)) })
+    default: value
     }
   }
 }

@@ -106,7 +106,7 @@ struct InitCommand: ParsableCommand {
     _ = unsafe mkdir(directory.string, 0o777)
     if force {
       let old = existingCluster
-      try replaceFile(config, with: bytes, mode: 0o666)
+      try replaceFile(config, with: bytes, mode: 0o600)
       written = [config]
       removeUneditedGenconf(of: old, unlessOf: reading.cluster)
     } else if try createIfMissing(config, bytes) {
@@ -234,7 +234,7 @@ struct InitCommand: ParsableCommand {
     do {
       let file = try FileDescriptor.open(
         FilePath(path), .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec],
-        permissions: FilePermissions(rawValue: isExecutable ? 0o777 : 0o666))
+        permissions: FilePermissions(rawValue: isExecutable ? 0o777 : 0o600))
       do {
         _ = try file.closeAfter { try file.writeAll(bytes) }
       } catch {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ForgeGenconf
 import ForgeModel
+import ForgeRedaction
 import ForgeState
 
 struct RenderConfigCommand: ParsableCommand {
@@ -13,6 +14,7 @@ struct RenderConfigCommand: ParsableCommand {
       """)
 
   @OptionGroup var cluster: ClusterOptions
+  @OptionGroup var secrets: SecretOptions
   @OptionGroup var color: ColorOptions
 
   func run() throws {
@@ -20,6 +22,7 @@ struct RenderConfigCommand: ParsableCommand {
     let contents = try GenconfDirectory(of: spec).contents()
     let filled = FilledGenconf(
       config: contents.config, file: contents.configPath, cluster: spec)
-    Console.standard.printData(filled.annotated)
+    let text = filled.annotated
+    Console.standard.printData(secrets.showSecrets ? text : Redaction().settings(text))
   }
 }

@@ -64,6 +64,15 @@ package struct Artifacts: Sendable {
     if source.isRemote, !isReadOnly {
       try await download(source, artifact, to: path, advice: Self.advice(for: written, artifact))
     }
+    let local = try await examine(source, at: path, artifact)
+    // The file stays, because the server may be gone by the time that its checksum is set.
+    if let refusal = artifact.refusal(of: local.sum, from: source) { throw refusal }
+    return local
+  }
+
+  private func examine(
+    _ source: ArtifactSource, at path: String, _ artifact: Artifact
+  ) async throws(ForgeError) -> LocalArtifact {
     do throws(ForgeError) {
       var local = try await blocking { () throws(ForgeError) in
         try verifyArtifact(source, at: path, artifact)
@@ -309,9 +318,18 @@ package struct Artifacts: Sendable {
     Blueprint.digest([source.location, source.sha256?.description ?? ""]).prefix(24)
   }
 
+  /// Returns the path of the download, which may date from before its checksum was set.
   private func downloaded(_ source: ArtifactSource) -> String? {
-    [downloads, cache].map { "\($0)/\(Self.fileName(source))" }
+    let own = [downloads, cache].map { "\($0)/\(Self.fileName(source))" }
       .first { FileManager.default.fileExists(atPath: $0) }
+    guard own == nil, let sum = source.sha256,
+      let earlier = downloaded(ArtifactSource(source.location)),
+      let file = try? FileDescriptor.open(FilePath(earlier), .readOnly, options: .closeOnExec)
+    else { return own }
+    defer { try? file.close() }
+    var status = stat()
+    guard unsafe fstat(file.rawValue, &status) == 0 else { return nil }
+    return (try? checksum(file, Stamp(earlier, status), what: earlier)) == sum ? earlier : nil
   }
 
   private func downloadPath(_ source: ArtifactSource, _ artifact: Artifact) -> String {

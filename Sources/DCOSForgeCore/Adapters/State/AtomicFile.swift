@@ -51,7 +51,22 @@ package final class AtomicFile: Sendable {
   /// returns the bytes written. If the file system keeps another mode, that is a warning.
   @discardableResult
   package func finish(mode: UInt16) throws(ForgeError) -> Int64 {
-    let mode = mode_t(mode & 0o777) & ~Self.mask
+    try finish(exactMode: mode_t(mode & 0o777) & ~Self.mask)
+  }
+
+  /// Finishes with the group and the mode of the file that it replaces, less the bits in `closing`.
+  /// A new file gets `mode`.
+  package func finishKeepingMode(closing: UInt16, else mode: UInt16) throws(ForgeError) {
+    var old = stat()
+    guard unsafe stat(target, &old) == 0 else {
+      try finish(mode: mode)
+      return
+    }
+    let keepsGroup = fchown(file.rawValue, .max, old.st_gid) == 0
+    _ = try finish(exactMode: old.st_mode & (keepsGroup ? 0o777 : 0o707) & ~mode_t(closing))
+  }
+
+  private func finish(exactMode mode: mode_t) throws(ForgeError) -> Int64 {
     // Some shares refuse this and others ignore it, so only the mode that is read back counts.
     fchmod(file.rawValue, mode)
     do {

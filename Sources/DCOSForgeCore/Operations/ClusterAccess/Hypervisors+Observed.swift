@@ -86,7 +86,8 @@ extension Hypervisor {
     let paths = Set(listed + found.domains.flatMap(\.disks).compactMap(\.chain.last)).filter {
       path in
       !["-seed.iso", "-console.log", ".xml"].contains { path.hasSuffix($0) }
-        && (forRemoval || !identity.isManagedVolumeName(path.fileName))
+        && (forRemoval || !identity.isManagedVolumeName(path.fileName)
+          || Blueprint.isBaseImage(path.fileName))
     }
     if !paths.isEmpty { found.add(try await files(at: paths)) }
     return found

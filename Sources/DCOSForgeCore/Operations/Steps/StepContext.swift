@@ -158,6 +158,10 @@ extension NodeTask {
       [interruption, Loss.Key(.interrupt, .tasks, of: node), Loss.Key(.detach, .agent, of: node)]
     case .setFilter(let request) where request.closes:
       [Loss.Key(.interrupt, .access(nil), of: node)]
+    case .restartUnits(let units):
+      units.map {
+        $0 == Preparation.dockerUnit ? Loss.Key(.interrupt, .containers, of: node) : interruption
+      }
     case .repairMesos(.resetAgent): [Loss.Key(.detach, .agent, of: node)]
     case .restore(let request) where [.stop, .clients, .fenceSource].contains(request.part):
       [interruption]

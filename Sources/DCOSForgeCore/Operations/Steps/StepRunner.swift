@@ -2,7 +2,7 @@ package import ForgeClusterAccess
 package import ForgeEngine
 package import ForgeHealth
 package import ForgeModel
-import ForgeNodeProtocol
+package import ForgeNodeProtocol
 package import ForgePlanning
 package import ForgePorts
 import ForgeSupport
@@ -22,14 +22,13 @@ package struct StepRunner: Sendable {
   private let postponedAgents = Locked<[VMMetadata]>([])
   private let readyBuilders = Locked<Set<NodeName>>([])
   private let verdict = Locked<ClusterHealth?>(nil)
-  private let installer: StepOutput<SHA256Sum>
+  private let files: StepOutput<ServedFiles>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
-  /// Creates a runner. `hosts` and `servedInstaller`, the checksum of the served `dcos_install.sh`,
-  /// are as observed during planning.
+  /// Creates a runner. `hosts` and `servedFiles` are as observed during planning.
   package init(
     _ plan: Plan, blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
-    hosts: [String: HostFacts], servedInstaller: SHA256Sum?, commit: PendingCommit = PendingCommit()
+    hosts: [String: HostFacts], servedFiles: ServedFiles?, commit: PendingCommit = PendingCommit()
   ) {
     self.commit = commit
     let spec = blueprint.wanted.spec
@@ -45,7 +44,7 @@ package struct StepRunner: Sendable {
       blueprint, context: context, connections: connections, gate: gate,
       placement: plan.placement ?? Placement(spec, fixedHypervisors: [:], room: [:]), hosts: hosts)
     rebuild = Locked(Restoration(rebuilding: spec))
-    installer = StepOutput(.installerChecksum, observed: servedInstaller)
+    files = StepOutput(.checksums, observed: servedFiles)
   }
 
   private var spec: ClusterSpec { blueprint.wanted.spec }
@@ -122,7 +121,7 @@ package struct StepRunner: Sendable {
       }
       return found
     }
-    let upgrade = NodeUpgrade(scripts: upgradeScripts.input)
+    let upgrade = NodeUpgrade(scripts: upgradeScripts.input, files: files.input)
     return switch planned.action {
     case .network(let host): NetworkStep(hypervisor: try hypervisor(host))
     case .pool(let host): PoolStep(hypervisor: try hypervisor(host))
@@ -139,7 +138,8 @@ package struct StepRunner: Sendable {
     case .resumeAgent(let name): ResumeAgentStep(agent: try node(name))
     case .layerBuilder(let name, let isStaged),
       .preparedLayer(let name, let isStaged):
-      PreparedLayerStep(node: try node(name), isStaged: isStaged, readyBuilders: readyBuilders)
+      PreparedLayerStep(
+        node: try node(name), isStaged: isStaged, files: files.input, readyBuilders: readyBuilders)
     case .stop(let name, let mode): StopStep(node: try node(name), mode: mode)
     case .snapshot(let action, let name):
       SnapshotStep(action: action, name: name, losses: planned.losses)
@@ -179,14 +179,14 @@ package struct StepRunner: Sendable {
       GenerateStep(
         node: try node(name), referenceNodes: referenceNodes.compactMap(spec.node),
         upgradesFrom: upgradesFrom, upgradeScripts: upgradeScripts)
-    case .serve(let name): ServeStep(node: try node(name), installer: installer)
-    case .verifyServed: VerifyServedStep(installer: installer)
+    case .serve(let name): ServeStep(node: try node(name), files: files)
+    case .verifyServed: VerifyServedStep(files: files)
     case .fetch(let name): FetchStep(node: try node(name))
-    case .preflight(let name): PreflightStep(node: try node(name), installer: installer.input)
-    case .stagePackages(let name): StagePackagesStep(node: try node(name))
+    case .preflight(let name): PreflightStep(node: try node(name), files: files.input)
+    case .stagePackages(let name): StagePackagesStep(node: try node(name), files: files.input)
     case .fetchPackages(let name): FetchPackagesStep(node: try node(name), upgrade: upgrade)
     case .fenceMaster(let name): RebuildStateStep(master: try node(name), part: .fenceTarget)
-    case .installMaster(let name): InstallStep(node: try node(name), installer: installer.input)
+    case .installMaster(let name): InstallStep(node: try node(name), files: files.input)
     case .upgradeMasters(let from):
       UpgradeMastersStep(masters: plannedMasters, upgradesFrom: from, upgrade: upgrade)
     case .stageBackup(let name, let replacesOverlay):
@@ -212,12 +212,14 @@ package struct StepRunner: Sendable {
     case .upgradeAgent(let name, let isFirstBatch):
       UpgradeAgentStep(agent: try node(name), isFirstBatch: isFirstBatch, upgrade: upgrade)
     case .markGone(let name, let agents): MarkGoneStep(node: try node(name).name, agents: agents)
-    case .installAgent(let name): InstallStep(node: try node(name), installer: installer.input)
+    case .installAgent(let name): InstallStep(node: try node(name), files: files.input)
     case .recoverAgent(let name, let volumes):
       RecoverAgentStep(agent: try node(name), volumes: volumes)
     case .join(let name): JoinStep(agent: try node(name))
     case .postScripts(let name): ScriptsStep(node: try node(name), phase: .afterInstall)
     case .attributes(let name): AttributesStep(agent: try node(name))
+    case .restartServices(let name, let units):
+      RestartServicesStep(node: try node(name), units: units)
     case .rejoin(let name): RejoinStep(node: try node(name))
     case .restart(let name, let mode, let appliesChanges):
       RestartStep(node: try node(name), appliesChanges: appliesChanges, mode: mode)

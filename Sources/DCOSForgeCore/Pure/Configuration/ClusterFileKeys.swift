@@ -28,7 +28,7 @@ extension ClusterFile {
     .section("dcos", \.dcos, dcosKeys, "The DC/OS version, installer and configuration"),
     .section("ssh", \.ssh, sshKeys, "SSH access to the nodes"),
     .section("packages", \.packages, packageKeys, "Packages installed before DC/OS"),
-    .section("proxy", \.proxy, proxyKeys, "An HTTP proxy for yum, Docker and scripts"),
+    .section("proxy", \.proxy, proxyKeys, "An HTTP proxy for yum, Docker, DC/OS and scripts"),
     .list(
       "ca_certificates", \.site.certificates, .path,
       "Additional CA certificates (PEM files) for nodes to trust",
@@ -235,7 +235,7 @@ extension ClusterFile {
       repositoryKeys, "yum repositories to configure; if empty, Docker's repository is added",
       minor: true,
       example: .array([
-        .object(["id": "site", "baseurl": "http://mirror/el7/", "gpgkey": "http://mirror/KEY"])
+        .object(["id": "site", "baseurl": "http://mirror/el7/", "gpgkey": "https://mirror/KEY"])
       ])),
     .value(
       "replace", \.replacesRepositories, .boolean, "Disable the image's own repositories",

@@ -24,6 +24,8 @@ package enum PublishedInstaller {
     return "the installer has the checksum of DC/OS \(release), but dcos.version is \(version)"
   }
 
+  package static func isKnown(_ sum: SHA256Sum) -> Bool { releases[sum.description] != nil }
+
   private static let releases = [
     // These checksums come from dcos/dcos-vagrant (dcos-versions.yaml, pull request 117) and
     // dcos-labs/dcos-formula.

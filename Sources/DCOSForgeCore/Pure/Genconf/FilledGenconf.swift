@@ -90,6 +90,14 @@ package struct FilledGenconf: Sendable {
       let resolvers = cluster.network.resolvers.map { scalar($0.description) }
       entries.append(entry("resolvers", .sequence(resolvers), "network.resolvers"))
     }
+    // DC/OS copies these to files that every user can read, so the password goes another way.
+    if let proxy = cluster.dcosProxy, given.nodes["use_proxy"] == nil {
+      entries += [
+        entry("use_proxy", "true", "proxy.url"), entry("http_proxy", proxy.publicURL, "proxy.url"),
+        entry("https_proxy", proxy.publicURL, "proxy.url"),
+        entry("no_proxy", .sequence(proxy.exceptions.map(scalar)), "proxy.no_proxy and the nodes"),
+      ]
+    }
     // Starting with 1.13, dcos_l4lb_enable_ipv6 must be false if enable_ipv6 is
     // (validate_dcos_l4lb_enable_ipv6 in gen/calc.py of dcos/dcos).
     if text("enable_ipv6", in: given) == "false" {

@@ -13,12 +13,10 @@ package enum VolumeXML {
     }
   }
 
-  /// Returns the XML of a sparse volume. Base images are world-readable, because QEMU's user reads
-  /// them as backing files. Nodes' disks and seed images contain secrets, so only their owner may
-  /// read them; libvirt changes that owner when a domain starts.
+  /// Returns the XML of a sparse volume. Any volume may contain secrets, so only its owner may read
+  /// it. When a domain starts, libvirt makes QEMU's user the owner, also of the backing files.
   package static func render(_ volume: VolumeDefinition, backing: Backing?) -> String {
-    let isBaseImage = volume.format == .qcow2 && backing == nil && !volume.isPrivate
-    return XMLElement(
+    XMLElement(
       "volume", ["type": "file"],
       [
         XMLElement("name", text: volume.name),
@@ -28,8 +26,7 @@ package enum VolumeXML {
           "target", [:],
           [
             XMLElement("format", ["type": volume.format.rawValue]),
-            XMLElement(
-              "permissions", [:], [XMLElement("mode", text: isBaseImage ? "0644" : "0600")]),
+            XMLElement("permissions", [:], [XMLElement("mode", text: "0600")]),
             volume.format == .qcow2 ? XMLElement("compat", text: "1.1") : nil,
           ]),
         backing.map {
@@ -56,6 +53,8 @@ package enum VolumeXML {
       name: name, capacity: size("capacity"), allocation: size("allocation"),
       modified: time.flatMap { SnapshotXML.times.contains($0) ? $0 : nil })
     record.backing = root?.first("backingStore")?.first("path")?.text
+    let mode = root?.first("target")?.first("permissions")?.first("mode")
+    record.isWorldReadable = (mode.flatMap { Int($0.text, radix: 8) } ?? 0) & 0o004 != 0
     return record
   }
 

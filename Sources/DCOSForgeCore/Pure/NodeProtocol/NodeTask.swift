@@ -30,7 +30,7 @@ package enum NodeTask: Hashable, Sendable {
   /// DC/OS's own preflight for the role, and dcosforge's checks of ports and paths.
   case preflight(Installation)
   /// The unpacking of all but the configuration packages next to `/opt/mesosphere`, in advance.
-  case stagePackages(url: String)
+  case stagePackages(url: String, ServedFiles)
   /// A run of `dcos_install.sh`, detached to survive a lost connection, and the wait for it.
   case install(Installation)
   /// A download of the packages for an upgrade, which does not affect the running services.
@@ -46,6 +46,7 @@ package enum NodeTask: Hashable, Sendable {
   case stepClock(to: Int64?)
   /// A start of the given services, without waiting for them.
   case rerunUnits([String])
+  case restartUnits([String])
   /// An inspection or repair of a master's ZooKeeper files.
   case repairZooKeeper(ZooKeeperRepair)
   /// A repair of the state that Mesos stores on the node's disk.
@@ -116,6 +117,7 @@ extension NodeTask {
       .ask, .describe, .trial, .releaseInstances:
       Self.largeOutputLimit
     case .readPackages(let request): request.outputLimit
+    case .restartUnits: Self.smallOutputLimit
     case .setKeys, .setResolvers, .stagePackages, .lease, .rerunUnits: Self.smallOutputLimit
     case .setFilter, .setHostKey: Self.smallOutputLimit
     case .readLogs: 2 * LogRequest.byteLimit + Self.smallOutputLimit
@@ -145,7 +147,7 @@ extension NodeTask {
     case .serve(let serving): NodeScript.serve(serving)
     case .fetchServed(let url): NodeScript.fetchServed(url)
     case .preflight(let installation): NodeScript.preflight(installation)
-    case .stagePackages(let url): NodeScript.stagePackages(url)
+    case .stagePackages(let url, let files): NodeScript.stagePackages(url, files)
     case .install(let installation): NodeScript.install(installation)
     case .fetchPackages(let upgrade): NodeScript.fetchPackages(upgrade)
     case .upgrade(let upgrade): NodeScript.upgrade(upgrade)
@@ -154,6 +156,7 @@ extension NodeTask {
     case .setUpDisks(let setup): NodeScript.setUpDisks(setup)
     case .stepClock(let time): NodeScript.stepClock(to: time)
     case .rerunUnits(let units): NodeScript.rerunUnits(units)
+    case .restartUnits(let units): NodeScript.restartUnits(units)
     case .repairZooKeeper(let repair): NodeScript.repairZooKeeper(repair)
     case .repairMesos(let repair): NodeScript.repairMesos(repair)
     case .setAttributes(let request): NodeScript.setAttributes(request)

@@ -201,6 +201,13 @@ package final class Blueprint: Sendable {
     var preparation = Preparation(
       role: node.role, version: spec.dcos.version, packages: spec.packages)
     preparation.proxy = spec.nodeProxy
+    if let proxy = spec.site.proxy, proxy.url != proxy.publicURL {
+      // The operator may have given DC/OS no proxy, or another one.
+      let parameters = wanted.genconf.parameters
+      preparation.givesProxyToDCOS =
+        parameters.isEmpty
+        || parameters.contains { $0.name == "https_proxy" && $0.value == proxy.publicURL }
+    }
     preparation.certificates =
       spec.site.certificates.compactMap { wanted.siteFiles[$0] }.joined(separator: "\n")
     return preparation
@@ -214,11 +221,10 @@ package final class Blueprint: Sendable {
     }
   }
 
-  /// Returns the parameters for installing DC/OS, given the checksum of `dcos_install.sh`.
-  package func installation(_ node: NodeSpec, installer: SHA256Sum) -> Installation {
+  package func installation(_ node: NodeSpec, files: ServedFiles) -> Installation {
     var installation = Installation(
       role: node.role, version: spec.dcos.version, bootstrapURL: wanted.bootstrapURL,
-      installer: installer, inputs: generation.inputs, attributes: node.attributes)
+      files: files, inputs: generation.inputs, attributes: node.attributes)
     installation.usesStagedPackages = spec.dcos.stagesPackages
     return installation
   }

@@ -183,6 +183,7 @@ struct ConvergencePlanner {
     steps += recovery.steps(nodeStates) + nodeStates.flatMap(reimages.steps)
     // 5. Apply new attributes and VM sizes, and retire the agents that left the cluster file.
     steps += attributes(nodeStates).steps + restarts.rejoinSteps(nodeStates)
+    steps += SitePlanner(nodeStates: nodeStates, step: step).steps
     steps += restarts.steps(nodeStates, after: stepsSoFar().map(\.id))
     steps += machines.removals.retirementSteps(requiring: stepsSoFar().map(\.id))
     steps = filters.waitingForAdmission(steps + filters.pruningSteps(after: stepsSoFar()))
@@ -277,7 +278,7 @@ struct ConvergencePlanner {
       upgrades.warnings, upgrades.drift.warnings, existing(nodes).cloneWarnings,
       restarts.resizeWarnings(nodes), images(nodes).warnings,
       KeptDiskReview(inventory: inventory).unappliedChangeWarnings(nodes),
-      attributes(nodes).warnings,
+      attributes(nodes).warnings, SitePlanner(nodeStates: nodes, step: step).warnings,
       settings.warnings(nodes, uninspected: observed.uninspected), hosts.pinWarnings(nodes),
       machines.sizeWarnings(nodes), machines.removals.retirementWarnings, erasure.warnings(nodes),
       HostChecks(inventory: inventory).all(for: nodes).flatMap(\.warnings),

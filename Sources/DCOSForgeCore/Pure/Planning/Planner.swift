@@ -1,5 +1,5 @@
 package import ForgeModel
-import ForgeNodeProtocol
+package import ForgeNodeProtocol
 
 /// A pure function from a request and the wanted and observed cluster to a safety-checked plan.
 package struct Planner: Sendable {
@@ -60,7 +60,7 @@ package struct Planner: Sendable {
   package var ownership: ClusterOwnership { inventory.ownership }
   package var hasObjects: Bool { inventory.hasObjects }
 
-  package var servedInstaller: SHA256Sum? {
+  package var servedFiles: ServedFiles? {
     if case .facts(let facts)? = file.bootstrap.flatMap({ observed.nodes[$0.name] }) {
       facts.served
     } else {

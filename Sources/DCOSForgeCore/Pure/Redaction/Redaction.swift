@@ -17,6 +17,14 @@ package struct Redaction: Sendable {
     var stream = Stream(self)
     return stream.texts([text])[0]
   }
+
+  /// Redacts a configuration file. There, the user name and the query of a download's URL are
+  /// hidden too, because either may be a token.
+  package func settings(_ text: String) -> String {
+    self.text(text)
+      .replacing(/((?:https?|ftp|socks5):\/\/)[^\/\s]+@/) { "\($0.1)\(Self.placeholder)@" }
+      .replacing(/(https?:\/\/[^\s?]+\?)[^\s'"]+/) { "\($0.1)\(Self.placeholder)" }
+  }
 }
 
 /// An estimate of whether the last word of a line is base64 data from a private key.

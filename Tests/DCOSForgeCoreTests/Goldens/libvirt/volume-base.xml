@@ -5,7 +5,7 @@
   <target>
     <format type="qcow2"></format>
     <permissions>
-      <mode>0644</mode>
+      <mode>0600</mode>
     </permissions>
     <compat>1.1</compat>
   </target>

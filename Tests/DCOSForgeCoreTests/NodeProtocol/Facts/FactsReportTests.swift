@@ -18,7 +18,7 @@ import Testing
     var facts = FactsReport(
       hostname: "lxzk01", prerequisites: [PrerequisiteRecord(item: "docker", state: .missing)],
       clock: ClockRecord(isSynchronised: true, errorMilliseconds: 1.25, source: "chronyd"),
-      isTimeSet: true, dcos: state, generated: "abc", served: Samples.sum)
+      isTimeSet: true, dcos: state, generated: "abc", served: Samples.served)
     facts.master = .init(release: "1.12.5", activated: 1_700_000_000, electing: 0)
     let result = CommandResult(status: .exited(0), standardOutput: FactsReport.text(facts))
     #expect(try FactsReport(result, on: node) == facts)

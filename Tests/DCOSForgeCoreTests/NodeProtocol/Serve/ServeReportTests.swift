@@ -10,12 +10,12 @@ import Testing
 
   private func read(
     _ state: String, _ detail: String = "", archive: String? = nil,
-    sum: String = Samples.sum.description
+    sum: String = Samples.served.listing
   ) throws -> ServeReport {
     let serving = NginxSettings(
       directory: "/root/dcos", image: "nginx:1.25", archive: archive,
       address: Samples.address("10.1.1.8"), port: 8080)
-    let text = ServeReport.text(.init(state: state, detail: detail, sum: sum))
+    let text = ServeReport.text(.init(state: state, detail: detail, digests: sum))
     return try ServeReport(
       CommandResult(status: .exited(0), standardOutput: text), serving, on: node)
   }
@@ -24,19 +24,23 @@ import Testing
     #expect(try !read("unchanged").changed)
     #expect(
       try read("started", "the container does not exist").reason == "the container does not exist")
-    #expect(try read("unchanged").installer == Samples.sum)
+    #expect(try read("unchanged").files == Samples.served)
   }
 
-  /// Nodes need this checksum to verify the installer before they run it.
-  @Test(arguments: ["", "abc"]) func missingOrMalformedInstallerChecksumIsARetryableError(
-    _ sum: String
-  ) throws {
+  /// Other nodes use the listed paths as root, below a directory of their own.
+  @Test(
+    arguments: ["", "abc", "\(Samples.sum)  dcos_install.sh"]
+      + ["../x", "/etc/x", "a/../../x", "a b", "$(x)", "a/*"].map {
+        "\(Samples.served.listing)\n\(Samples.sum)  \($0)"
+      })
+  func missingOrMalformedChecksumsAreARetryableError(_ sum: String) throws {
     let error = try #require(throws: ForgeError.self) { try read("unchanged", sum: sum) }
     #expect(error.category == .step && error.disposition == .retry)
   }
 
   @Test(arguments: [
     ("nothing", "", "regenerate genconf/serve"),
+    ("incomplete", "", "generate the files again"),
     ("no-image", "dial tcp: no such host", "docker save"),
     (
       "no-container", "Bind for 0.0.0.0:8080 failed: port is already allocated", "another dcos.port"

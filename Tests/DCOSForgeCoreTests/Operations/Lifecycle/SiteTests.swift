@@ -3,11 +3,14 @@ import Testing
 
 @testable import ForgeConfiguration
 @testable import ForgeEngine
+@testable import ForgeGenconf
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
+@testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 @testable import ForgeWorld
@@ -67,6 +70,51 @@ import Testing
     #expect(try !bench.plan().steps.contains { $0.id.kind == .preparedLayer })
     bench.spec.site.scripts.removeFirst()
     #expect(try bench.plan().steps.contains { $0.id.kind == .preparedLayer })
+  }
+
+  @Test func proxyOnARunningClusterStaysPendingUntilDockerIsRestartedWithConsent() throws {
+    var bench = try Bench.installed()
+    bench.spec.site.proxy = ProxySpec(url: "http://proxy:3128")
+    func restarts() throws -> [PlannedStep] {
+      try bench.plan().steps.filter { $0.id.kind == .restartServices }
+    }
+    #expect(try restarts().compactMap(\.id.node) == bench.spec.members.map(\.name))
+    #expect(
+      try restarts().dropFirst().allSatisfy { $0.requires.contains { $0.kind == .restartServices } }
+    )
+    #expect(try restarts().flatMap(\.losses).allSatisfy { $0.key.object == .containers })
+    #expect(try bench.plan().needsConfirmation)
+    #expect(try !Consent(to: [], and: .allButData).covers(restarts().flatMap(\.losses)))
+    #expect(try bench.up(until: .prerequisites).status == .success)
+    #expect(try restarts().count == bench.spec.members.count)
+    #expect(try bench.up(yes: true).status == .success)
+    #expect(try !bench.plan().hasChanges)
+  }
+
+  @Test(arguments: [
+    ("http://jo:Hunter2@p:1", "", true), ("http://p:1", "", true), ("socks5://p:1", "", false),
+    ("http://jo:Hunter2@p:1", "use_proxy: 'false'\n", false),
+  ])
+  func dcosGetsTheProxyWithoutItsPasswordUnlessGenconfDecides(
+    url: String, own: String, isUsed: Bool
+  ) {
+    var wanted = Samples.wanted()
+    wanted.spec.site.proxy = ProxySpec(url: url)
+    let filled = FilledGenconf(config: Array("a: b\n\(own)".utf8), file: "", cluster: wanted.spec)
+    wanted.genconf = wanted.genconf.with(config: filled.config)
+    let values = Dictionary(
+      uniqueKeysWithValues: wanted.genconf.parameters.map { ($0.name, $0.value) })
+    #expect((values["use_proxy"] == "true") == isUsed)
+    #expect((values["https_proxy"] == "http://p:1") == isUsed)
+    #expect((values["no_proxy"]??.contains("10.1.1.49") == true) == isUsed)
+    let preparation = Blueprint(wanted).preparation(wanted.spec.nodes[4])
+    #expect(preparation.givesProxyToDCOS == (isUsed && url.contains("@")))
+  }
+
+  @Test(arguments: ["true", "false"]) func onlyTurningOnDCOSsProxyNeedsAnUpgrade(value: String) {
+    let wanted = Samples.wanted().adding("use_proxy: '\(value)'")
+    let plan = Planner(wanted, observed: Samples.complete()).plan()
+    #expect(plan.steps.contains { $0.id.kind == .upgradeMasters } == (value == "true"))
   }
 
   private static let pem = """

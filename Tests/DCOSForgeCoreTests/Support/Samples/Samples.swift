@@ -94,7 +94,7 @@ enum Samples {
       isTimeSet: true, dcos: node.role == .bootstrap ? .absent : .installed(node.role),
       installedFrom: node.role == .bootstrap ? nil : generated,
       generated: node.role == .bootstrap ? generated : nil,
-      served: node.role == .bootstrap ? sum : nil)
+      served: node.role == .bootstrap ? served : nil)
   }
 }
 

@@ -14,7 +14,7 @@ enum SmallDCOS {
     directory: "/root/dcos", image: "nginx", archive: nil, address: SmallWorld.node(1).address,
     port: 8080)
   /// The checksum of the `dcos_install.sh` that the simulated bootstrap node generates.
-  static let served = SimulatedCluster.installer(of: "f")
+  static let served = SimulatedCluster.servedFiles(of: "f")
   static let installer = ByteSource.bytes(Array("#!/bin/bash".utf8))
 
   static func role(_ number: Int) -> NodeRole {
@@ -46,7 +46,7 @@ enum SmallDCOS {
     _ = try await run(
       .install(
         Installation(
-          role: role(number), version: version, bootstrapURL: url, installer: served,
+          role: role(number), version: version, bootstrapURL: url, files: served,
           inputs: "x 1")), number, cluster)
   }
 

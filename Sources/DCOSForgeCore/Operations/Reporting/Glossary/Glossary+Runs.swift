@@ -78,6 +78,7 @@ extension Glossary {
     join: the leader lists the agent
     post-scripts: the operator's scripts after the installation
     attributes: an agent has registered with the attributes of the cluster file
+    restart-services: Docker and DC/OS's services use the proxy and the CA certificates
     rejoin: a node that an earlier run resized is back in the cluster
     restart: a node is rebooted, with its new size if it has one, and is back in the cluster
     retire: an agent that was removed from the cluster file is drained and undefined; its disks \

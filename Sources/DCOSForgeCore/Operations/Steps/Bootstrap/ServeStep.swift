@@ -5,8 +5,7 @@ import ForgePlanning
 /// A step that runs the nginx container that serves the install files on the bootstrap node.
 struct ServeStep: Step {
   let node: NodeSpec
-  /// The checksum of the served `dcos_install.sh`, read over SSH. Nodes refuse any other script.
-  let installer: StepOutput<SHA256Sum>
+  let files: StepOutput<ServedFiles>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let serving = context.blueprint.serving(node)
@@ -16,7 +15,7 @@ struct ServeStep: Step {
     let result = try await context.runWithProgress(
       .serve(serving), on: node, timeout: context.limits.generate)
     let report = try ServeReport(result, serving, on: node.name)
-    installer.set(report.installer)
+    files.set(report.files)
     try await context.machines.updateMetadata(of: [node]) { $0.pending.remove(.installation) }
     let text = "serving \(context.spec.bootstrapURL)"
     return report.reason.map { .changed("\(text) (before: \($0))") } ?? .unchanged(text)

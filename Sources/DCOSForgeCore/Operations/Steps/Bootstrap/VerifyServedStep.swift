@@ -4,8 +4,8 @@ import ForgePlanning
 
 /// A step that verifies that an imported cluster's bootstrap node serves the running configuration.
 struct VerifyServedStep: Step {
-  /// The checksum of the `dcos_install.sh` that a master downloaded. Nodes refuse any other script.
-  let installer: StepOutput<SHA256Sum>
+  /// The checksums of what a master downloads, because dcosforge has no login to that server.
+  let files: StepOutput<ServedFiles>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let url = context.blueprint.wanted.bootstrapURL
@@ -16,8 +16,8 @@ struct VerifyServedStep: Step {
         next: [.edit("set imported.bootstrap_url, or add a node with the role bootstrap")])
     }
     let result = try await context.run(
-      .inspectServed(url: url), on: master, timeout: context.limits.preflight)
-    installer.set(try ServedInstallation(result, url: url, on: master.name).installer)
+      .inspectServed(url: url), on: master, timeout: context.limits.transfer)
+    files.set(try ServedInstallation(result, url: url, on: master.name).files)
     return .unchanged("\(context.spec.bootstrapURL) serves the running configuration")
   }
 }

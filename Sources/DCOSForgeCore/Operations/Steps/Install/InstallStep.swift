@@ -5,10 +5,10 @@ import ForgePlanning
 /// A step that runs `dcos_install.sh` for the node's role.
 struct InstallStep: Step {
   let node: NodeSpec
-  let installer: StepInput<SHA256Sum>
+  let files: StepInput<ServedFiles>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let installation = Installation(of: node, installer: try installer.get(), context)
+    let installation = Installation(of: node, files: try files.get(), context)
     if context.blueprint.generation(node) > 1 {
       try await context.machines.updateMetadata(of: [node]) { $0.pending.remove(.blank) }
     }
@@ -21,8 +21,8 @@ struct InstallStep: Step {
 
 extension Installation {
   /// Creates a node's settings, with its hypervisor as the `host` attribute and the fault domain.
-  init(of node: NodeSpec, installer: SHA256Sum, _ context: StepContext) {
-    self = context.blueprint.installation(node, installer: installer)
+  init(of node: NodeSpec, files: ServedFiles, _ context: StepContext) {
+    self = context.blueprint.installation(node, files: files)
     let host = node.existing == nil ? context.machines.placement[node.name] : node.name.description
     // The `host` attribute lets frameworks spread their tasks across hypervisors.
     if node.role.isAgent, !host.isEmpty, !attributes.contains(where: { $0.hasPrefix("host:") }) {

@@ -6,10 +6,10 @@ import ForgeSupport
 /// A step that runs the preflight checks of DC/OS and of dcosforge.
 struct PreflightStep: Step {
   let node: NodeSpec
-  let installer: StepInput<SHA256Sum>
+  let files: StepInput<ServedFiles>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let installation = Installation(of: node, installer: try installer.get(), context)
+    let installation = Installation(of: node, files: try files.get(), context)
     let result = try await context.run(
       .preflight(installation), on: node, timeout: context.limits.preflight)
     let report = try PreflightReport(result, for: installation, on: node.name)

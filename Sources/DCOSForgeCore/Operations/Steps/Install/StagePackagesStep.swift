@@ -3,14 +3,15 @@ import ForgeNodeProtocol
 import ForgePlanning
 
 /// A step that unpacks the DC/OS packages next to `/opt/mesosphere` for `dcos_install.sh` to
-/// activate. It never fails a run, because that script downloads them itself if necessary.
+/// activate. It never fails a run, because the installation downloads them if necessary.
 struct StagePackagesStep: Step {
   let node: NodeSpec
+  let files: StepInput<ServedFiles>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let report: StageReport
     do throws(ForgeError) {
-      report = try await context.stagePackages(on: node)
+      report = try await context.stagePackages(try files.get(), on: node)
     } catch {
       guard error.category != .interrupted else { throw error }
       report = StageReport(.failed, detail: error.summary + "\n" + error.observed)
@@ -26,8 +27,10 @@ struct StagePackagesStep: Step {
 }
 
 extension StepContext {
-  func stagePackages(on node: NodeSpec) async throws(ForgeError) -> StageReport {
-    let task = NodeTask.stagePackages(url: blueprint.wanted.bootstrapURL)
+  func stagePackages(_ files: ServedFiles, on node: NodeSpec) async throws(ForgeError)
+    -> StageReport
+  {
+    let task = NodeTask.stagePackages(url: blueprint.wanted.bootstrapURL, files)
     return try StageReport(
       try await runWithProgress(task, on: node, timeout: limits.install), on: node.name)
   }

@@ -12,6 +12,7 @@ import ForgeSupport
 struct PreparedLayerStep: Step {
   let node: NodeSpec
   let isStaged: Bool
+  let files: StepInput<ServedFiles>
   /// The nodes whose temporary VM has received the prerequisites in this run.
   let readyBuilders: Locked<Set<NodeName>>
 
@@ -89,8 +90,9 @@ struct PreparedLayerStep: Step {
   /// Unpacks the DC/OS packages, and returns any warnings. A failure is retried once, because a
   /// layer is never rebuilt just to add the packages.
   private func stage(_ context: StepContext) async throws(ForgeError) -> [String] {
-    var report = try await context.stagePackages(on: node)
-    if report.state == .failed { report = try await context.stagePackages(on: node) }
+    let files = try files.get()
+    var report = try await context.stagePackages(files, on: node)
+    if report.state == .failed { report = try await context.stagePackages(files, on: node) }
     return [.staged, .present].contains(report.state)
       ? [] : ["the layer has no staged packages, so each node unpacks its own: \(report.detail)"]
   }

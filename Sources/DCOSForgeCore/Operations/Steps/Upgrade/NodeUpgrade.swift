@@ -6,11 +6,12 @@ import ForgePlanning
 /// The phases of a DC/OS upgrade that are the same on masters and agents.
 struct NodeUpgrade: Sendable {
   let scripts: StepInput<[UpgradeScript]>
+  let files: StepInput<ServedFiles>
 
   func request(_ context: StepContext) throws(ForgeError) -> Upgrade {
     Upgrade(
       bootstrapURL: context.spec.bootstrapURL, inputs: context.blueprint.generation.inputs,
-      scripts: try scripts.get())
+      scripts: try scripts.get(), files: try files.get())
   }
 
   func apply(

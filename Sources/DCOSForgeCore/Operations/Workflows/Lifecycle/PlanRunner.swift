@@ -154,7 +154,7 @@ struct PlanRunner: Sendable {
     let steps = StepRunner(
       prepared.plan, blueprint: prepared.blueprint, context: context,
       connections: prepared.connections, hosts: prepared.observed.hosts,
-      servedInstaller: prepared.servedInstaller, commit: commit)
+      servedFiles: prepared.servedFiles, commit: commit)
     var report = await runSteps(
       of: prepared.plan, as: prepared.blueprint.journalName, cluster: spec.name,
       within: spec.parallel(on: prepared.observed.hosts), closing: prepared.connections

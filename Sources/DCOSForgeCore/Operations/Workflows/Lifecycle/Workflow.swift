@@ -1,6 +1,7 @@
 import ForgeClusterAccess
 package import ForgeEngine
 package import ForgeModel
+import ForgeNodeProtocol
 package import ForgePlanning
 
 /// The planning, confirmation and run of any command that changes a cluster. ``run(delegate:)``
@@ -86,7 +87,7 @@ package struct Workflow: Sendable {
     }
     return PreparedRun(
       workflow: self, observed: observed, plan: plan, blueprint: planner.blueprint,
-      connections: connections, servedInstaller: planner.servedInstaller)
+      connections: connections, servedFiles: planner.servedFiles)
   }
 
   func observe(reusing earlier: ObservedCluster? = nil, awaitingShutdowns: Bool)
@@ -122,7 +123,7 @@ struct PreparedRun: Sendable {
   var plan: Plan
   var blueprint: Blueprint
   var connections: NodeConnections
-  let servedInstaller: SHA256Sum?
+  let servedFiles: ServedFiles?
 
   @discardableResult
   func closeConnections() async -> Plan {

@@ -43,8 +43,7 @@ struct Firewall {
     }
     let runsDocker = reading.units["docker.service"]?.active == "active"
     if runsDocker, !lines.contains("-N DOCKER") {
-      return .warn(
-        "Docker's iptables chains are missing: systemctl restart docker", .dockerChainsGone)
+      return .warn("Docker's iptables chains are missing", .dockerChainsGone)
     }
     if lines.contains("-P INPUT DROP") { return .warn("the INPUT chain policy is DROP") }
     return .ok()

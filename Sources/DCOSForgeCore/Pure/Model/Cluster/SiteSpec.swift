@@ -9,7 +9,7 @@ package struct SiteSpec: Hashable, Sendable {
   package init() {}
 }
 
-/// An HTTP proxy for yum, Docker and the operator's scripts.
+/// An HTTP proxy for yum, Docker, DC/OS's services and the operator's scripts.
 package struct ProxySpec: Hashable, Sendable {
   /// The URL, which may contain a user name and a password.
   package var url: String
@@ -18,6 +18,14 @@ package struct ProxySpec: Hashable, Sendable {
   package init(url: String, exceptions: [String] = []) {
     self.url = url
     self.exceptions = exceptions
+  }
+
+  /// The URL without its user name and password.
+  package var publicURL: String {
+    guard let scheme = url.firstRange(of: "://"), let at = url.lastIndex(of: "@"),
+      scheme.upperBound <= at
+    else { return url }
+    return String(url[..<scheme.upperBound] + url[at...].dropFirst())
   }
 }
 
@@ -60,6 +68,17 @@ extension ClusterSpec {
       "localhost", "127.0.0.1", ".mesos", ".thisdcos.directory", ".\(domain)", "\(network.cidr)",
     ]
     if let bootstrap { proxy.exceptions.append("\(bootstrap.address)") }
+    return proxy
+  }
+
+  /// The proxy for DC/OS's parameters, or nil if they cannot express it: Cosmos speaks only to an
+  /// HTTP proxy, and DC/OS adds entries to `no_proxy`. Agents are not listed by address, because
+  /// adding one would then change the configuration of all nodes.
+  package var dcosProxy: ProxySpec? {
+    guard var proxy = nodeProxy, proxy.url.hasPrefix("http"), proxy.exceptions != ["*"] else {
+      return nil
+    }
+    proxy.exceptions += nodes(.master).map(\.address.description)
     return proxy
   }
 }

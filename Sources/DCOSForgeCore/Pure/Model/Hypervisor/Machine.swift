@@ -74,8 +74,6 @@ package struct VolumeDefinition: Hashable, Sendable {
   package var format: Format
   /// The volume in the same pool of which this qcow2 volume is an overlay.
   package var backing: String?
-  /// Whether only QEMU may read the volume. A qcow2 overlay is always private.
-  package var isPrivate = false
 
   package init(name: String, capacity: ByteCount, format: Format, backing: String? = nil) {
     self.name = name
@@ -114,9 +112,7 @@ package struct DomainDefinition: Hashable, Sendable {
     package let serial: String
 
     package init(_ disk: DataDisk, named name: String, defaultPool: String) {
-      var volume = VolumeDefinition(name: name, capacity: disk.size, format: .qcow2)
-      volume.isPrivate = true
-      self.volume = volume
+      volume = VolumeDefinition(name: name, capacity: disk.size, format: .qcow2)
       pool = disk.pool ?? defaultPool
       serial = disk.serial
     }

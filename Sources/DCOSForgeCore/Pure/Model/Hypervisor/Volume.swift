@@ -20,6 +20,7 @@ package struct VolumeRecord: Hashable, Sendable {
   /// The time of the last write in seconds since 1970, if libvirt reports it.
   package var modified: Int64?
   package var backing: String?
+  package var isWorldReadable = false
 
   package init(name: String, capacity: ByteCount, allocation: ByteCount, modified: Int64?) {
     self.name = name

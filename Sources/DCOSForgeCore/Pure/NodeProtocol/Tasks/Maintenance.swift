@@ -74,6 +74,10 @@ extension NodeScript {
     NodeScript([("units", .list(units))], files: [PackageResources.rerun_units_sh])
   }
 
+  static func restartUnits(_ units: [String]) -> NodeScript {
+    NodeScript([("units", .list(units))], files: [PackageResources.restart_units_sh])
+  }
+
   static func repairZooKeeper(_ repair: ZooKeeperRepair) -> NodeScript {
     let (part, volumes): (String, [String]) =
       switch repair {

@@ -154,6 +154,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case postScripts = "post-scripts"
   /// An agent's registration with the attributes in the cluster file.
   case attributes
+  /// A restart of Docker or of DC/OS's services, for a changed proxy or CA certificates.
+  case restartServices = "restart-services"
   /// A wait until a node that an earlier run resized has rejoined the cluster.
   case rejoin
   /// A reboot that applies any new size, and a wait until the node has rejoined the cluster.

@@ -74,7 +74,8 @@ package enum StepCatalog {
     StepRow(
       .layerBuilder, .each(.nodes), stage: .machines, usesPreparationSlot: true, retry: .layer,
       typicalDuration: .seconds(130), limit: { $0.boot + $0.prerequisites },
-      requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)]),
+      requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)],
+      inputs: [.checksums]),
     StepRow(
       .preparedLayer, .each(.nodes), stage: .machines, usesPreparationSlot: true, retry: .layer,
       typicalDuration: .seconds(100),
@@ -84,7 +85,7 @@ package enum StepCatalog {
         .some(.serve, of: .bootstrap, "serve (if it stages packages)"),
       ],
       after: [.some(.preparedLayer, of: .nodes, "the same layer on the previous hypervisor")]
-        + admitted),
+        + admitted, inputs: [.checksums]),
     StepRow(
       .stop, .each(.nodes), stage: .machines, retry: .hypervisor, typicalDuration: .seconds(10),
       limit: { _ in LimitSpec.powerOff + .seconds(60) }, losses: powerOff,
@@ -243,11 +244,11 @@ package enum StepCatalog {
       .serve, .each(.bootstrap), stage: .bootstrap, usesPreparationSlot: true, retry: .node,
       typicalDuration: .seconds(5), limit: \.generate,
       requires: [.step(.reachable), .step(.prerequisites), .step(.filter), .step(.generate)],
-      output: .installerChecksum),
+      output: .checksums),
     StepRow(
       .verifyServed, .once, stage: .bootstrap, retry: .node, typicalDuration: .seconds(1),
-      limit: \.preflight, changes: false,
-      output: .installerChecksum),
+      limit: \.transfer, changes: false,
+      output: .checksums),
     StepRow(
       .fetch, .each(.members), stage: .bootstrap, retry: .node, typicalDuration: .seconds(1),
       limit: \.preflight, changes: false,
@@ -263,7 +264,7 @@ package enum StepCatalog {
       requires: [
         .step(.fetch), .step(.prerequisites), .step(.time), .step(.ipDetect), .step(.reachPeers),
         .step(.filter),
-      ], input: .installerChecksum),
+      ], inputs: [.checksums]),
 
     // The command that unpacks the packages in advance times out before the step does, and the node
     // is then installed without them.
@@ -271,13 +272,14 @@ package enum StepCatalog {
       .stagePackages, .each(.members), stage: .preflight, lane: .installs, retry: .never,
       typicalDuration: .seconds(70), limit: { $0.install + $0.answer + .seconds(60) },
       requires: [.step(.preflight)],
-      after: [.some(.stagePackages, of: .masters, "stage-packages of the masters (for agents)")]),
+      after: [.some(.stagePackages, of: .masters, "stage-packages of the masters (for agents)")],
+      inputs: [.checksums]),
     StepRow(
       .fetchPackages, .each(.members), stage: .preflight, retry: .install,
       typicalDuration: .seconds(50),
       limit: \.transfer,
       requires: [.step(.prerequisites), .step(.ipDetect), .all(.serve, of: .bootstrap)],
-      input: .upgradeScripts),
+      inputs: [.upgradeScripts, .checksums]),
 
     StepRow(
       .fenceMaster, .each(.masters), stage: .masters, retry: .node, typicalDuration: .seconds(1),
@@ -290,7 +292,7 @@ package enum StepCatalog {
       // The masters need not wait for the agents' preflight, because a problem that all nodes share
       // also fails the masters' preflight.
       requires: [.all(.preflight, of: .masters), .step(.stagePackages), .step(.fenceMaster)],
-      input: .installerChecksum),
+      inputs: [.checksums]),
 
     StepRow(
       .upgradeMasters, .once, stage: .masters, retry: .install, typicalDuration: .seconds(220),
@@ -298,7 +300,7 @@ package enum StepCatalog {
       losses: [.interrupt, .erase],
       requires: [
         .step(.backup), .all(.fetchPackages, of: .members), .all(.installMaster, of: .masters),
-      ], input: .upgradeScripts),
+      ], inputs: [.upgradeScripts, .checksums]),
 
     StepRow(
       .stageBackup, .each(.masters), stage: .masters, lane: .transfers, retry: .node,
@@ -389,7 +391,7 @@ package enum StepCatalog {
       requires: [
         .step(.fetchPackages), .step(.quorum),
         .some(.upgradeAgent, of: .agents, "the agents of the previous batch"),
-      ], input: .upgradeScripts),
+      ], inputs: [.upgradeScripts, .checksums]),
     StepRow(
       .markGone, .each(.agents), stage: .agents, retry: .never, typicalDuration: .seconds(2),
       limit: \.join, losses: [.markGone],
@@ -408,7 +410,7 @@ package enum StepCatalog {
       ],
       after: [
         .some(.join, of: .privateAgents, "join of the private agents (for public ones)")
-      ], input: .installerChecksum),
+      ], inputs: [.checksums]),
     StepRow(
       .recoverAgent, .each(.agents), stage: .agents, retry: .node, typicalDuration: .seconds(15),
       limit: { $0.quorum + $0.join * 2 },
@@ -441,6 +443,14 @@ package enum StepCatalog {
         .step(.postScripts),
         .some(.upgradeAgent, of: .agents, "all upgraded agents"),
         .some(.attributes, of: .agents, "attributes of the previous agent"),
+      ]),
+    StepRow(
+      .restartServices, .each(.members), stage: .agents, retry: .node,
+      typicalDuration: .seconds(10), limit: { $0.quorum + $0.install + $0.join * 2 },
+      losses: [.interrupt],
+      requires: [
+        .step(.prerequisites), .step(.quorum), .step(.upgradeAgent), .step(.attributes),
+        .some(.restartServices, of: .members, "restart-services of the previous master or batch"),
       ]),
     StepRow(
       .rejoin, .each(.members), stage: .agents, retry: .never, typicalDuration: .seconds(10),

@@ -22,7 +22,7 @@ package struct StepRow: Sendable {
   /// The steps that must have finished first, whether or not they succeeded.
   package let after: [Wait]
   /// The value that the step needs from an earlier step.
-  package let input: StepValue?
+  package let inputs: [StepValue]
   /// The value that the step produces for later steps.
   package let output: StepValue?
 
@@ -30,7 +30,8 @@ package struct StepRow: Sendable {
     _ kind: StepKind, _ extent: Extent, stage: Stage, lane: Lane = .steps,
     usesPreparationSlot: Bool = false, retry: RetryPolicy, typicalDuration: Duration,
     limit: @escaping @Sendable (LimitSpec) -> Duration, changes: Bool = true,
-    losses: Set<Loss.Kind> = [], requires: [Wait] = [], after: [Wait] = [], input: StepValue? = nil,
+    losses: Set<Loss.Kind> = [], requires: [Wait] = [], after: [Wait] = [],
+    inputs: [StepValue] = [],
     output: StepValue? = nil
   ) {
     self.kind = kind
@@ -45,7 +46,7 @@ package struct StepRow: Sendable {
     self.losses = losses
     self.requires = requires
     self.after = after
-    self.input = input
+    self.inputs = inputs
     self.output = output
   }
 
@@ -94,8 +95,8 @@ package struct StepRow: Sendable {
 
 /// A value that one step passes to later steps of the same run.
 package enum StepValue: String, Sendable {
-  /// The SHA-256 of the served `dcos_install.sh`.
-  case installerChecksum = "installer checksum"
+  /// The SHA-256 of each file that the bootstrap node serves.
+  case checksums
   /// The path and SHA-256 of a `dcos_node_upgrade.sh` for each installed DC/OS version.
   case upgradeScripts = "upgrade scripts"
 }

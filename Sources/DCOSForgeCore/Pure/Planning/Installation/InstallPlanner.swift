@@ -108,10 +108,14 @@ struct InstallPlanner {
           .generate(node, referenceNodes: referenceNodes, upgradesFrom: upgrade.releases.sorted()),
           reason: reason, after: asked))
     }
-    if !current || nodeState.facts?.served == nil || !upgrade.nodes.isEmpty {
+    let served = nodeState.facts?.served
+    if !current || served?.coversPackages != true || !upgrade.nodes.isEmpty {
       let reason =
-        nodeState.facts?.served == nil
-        ? "install files are not being served" : "nodes fetch the newly generated files"
+        switch served?.coversPackages {
+        case nil: "install files are not being served"
+        case false?: "record the checksums of the install files"
+        case true?: "nodes fetch the newly generated files"
+        }
       steps.append(step(.serve(node), reason: nodeState.missingFactsReason ?? reason))
     }
     return steps

@@ -47,7 +47,7 @@ package enum Command: String, CaseIterable, Sendable {
     switch self {
     case .up:
       Self.installing.union(Self.upgrading).union([
-        .attributes, .rejoin, .restart, .retire, .recordMigration, .trial,
+        .attributes, .rejoin, .restart, .retire, .recordMigration, .trial, .restartServices,
       ])
     // A wipe includes the upgrade steps, because a node that an upgrade broke may be wiped midway,
     // after which the upgrade continues.

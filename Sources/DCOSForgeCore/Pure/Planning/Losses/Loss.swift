@@ -34,6 +34,8 @@ package struct Loss: Hashable, Sendable {
     case services
     /// The access of machines that are not nodes, or of the one with this address.
     case access(IPRange?)
+    /// Docker's containers, which end when it restarts.
+    case containers
     /// The changes that were made to the node's DC/OS outside dcosforge.
     case drift
     /// The ability to undo a wipe, which is lost if the old disks go before the new VM exists.
@@ -55,6 +57,7 @@ package struct Loss: Hashable, Sendable {
       case .tasks: "tasks"
       case .services: "services"
       case .access(let source): "access" + (source.map { " \($0)" } ?? "")
+      case .containers: "containers"
       case .drift: "drift"
       case .undo: "undo"
       case .shared(let name, _): name
@@ -90,9 +93,15 @@ package struct Loss: Hashable, Sendable {
     self.detail = detail
   }
 
-  /// Whether a workload loses access to its data, or clients to the cluster. No run causes that
-  /// without confirmation.
-  package var needsConsent: Bool { if case .access = key.object { true } else { losesData } }
+  /// Whether a workload loses its data, or something ends that the cluster file gives no hint of:
+  /// the access of clients, or Docker's containers. No run causes that without confirmation.
+  package var needsConsent: Bool {
+    switch key.object {
+    case .access: true
+    case .containers: true
+    default: losesData
+    }
+  }
 
   /// Whether a workload loses access to its data.
   package var losesData: Bool {

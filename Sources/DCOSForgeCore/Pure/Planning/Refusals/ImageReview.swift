@@ -63,7 +63,23 @@ struct ImageReview {
     }
   }
 
-  var warnings: [String] {
+  var warnings: [String] { otherImageWarnings + readableImageWarnings }
+
+  /// dcosforge up to 0.5.0 created base images with mode 0644, which libvirt's API cannot change.
+  private var readableImageWarnings: [String] {
+    let published = CloudImage.allCases.map(\.source.sha256)
+    return inventory.hypervisors.values.flatMap { found in
+      found.files.compactMap { path, volume -> String? in
+        guard volume.isWorldReadable, let sum = Blueprint.baseImageChecksum(path.fileName),
+          !published.contains(sum), found.poolContents?.volumes.contains(path.fileName) == true
+        else { return nil }
+        let chmod = AdvisedCommand.local(["chmod", "600", path], asRoot: true)
+        return "every user of the hypervisor host can read your image; there, run \(command: chmod)"
+      }
+    }.sorted()
+  }
+
+  private var otherImageWarnings: [String] {
     let vmMetadata = onOtherImage
     guard !vmMetadata.isEmpty, toleratesOtherImages else { return [] }
     return Dictionary(grouping: vmMetadata) { reimageRemedy($0, naming: "NODE") }.values.map {

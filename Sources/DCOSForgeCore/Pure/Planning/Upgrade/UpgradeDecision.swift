@@ -107,6 +107,10 @@ package struct UpgradeDecision: Sendable {
     case GenerationInputs.installer:
       return old.version == new.version
         ? .risky("different build of the same version") : .inPlace
+    // This keeps `proxy.url` from adding the parameter, so that a cluster that dcosforge up to
+    // 0.5.0 installed without it can be repaired before it is upgraded.
+    case "use_proxy" where change.old == nil && change.new == "false":
+      return .newNodesOnly("it is the default")
     default:
       switch ParameterChange.of(change.name) {
       case .documented where old.version != new.version:

@@ -48,7 +48,7 @@ extension SimulatedWorld {
     }
     machines[disk]?.generated = SimulatedNode.Generated(
       inputs: wanted.inputs, releases: wanted.releases,
-      installer: SimulatedCluster.installer(of: wanted.inputs),
+      files: SimulatedCluster.servedFiles(of: wanted.inputs),
       masters: masters, genconf: ["config": Self.stored(config, masters: masters)])
     if case .bytes(let script)? = node.files[wanted.directory + "/genconf/ip-detect"] {
       machines[disk]?.generated?.genconf["detect_ip"] = script

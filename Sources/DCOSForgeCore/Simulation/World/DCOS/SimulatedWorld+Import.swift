@@ -59,10 +59,11 @@ extension SimulatedWorld {
     }
     let served = served(at: url)
     let installer =
-      served.map { FetchedInstaller(url: url, sum: "\($0.installer)") }
+      served.map { FetchedInstaller(url: url, sum: "\($0.files.installer)") }
       ?? FetchedInstaller(url: url, sum: "", status: 7, http: 0)
     return Self.printed(
       ServedInstallation.text(
-        installer, served: served.map { id($0.genconf) } ?? "", active: id(node.genconf)))
+        installer, served: served.map { id($0.genconf) } ?? "", active: id(node.genconf),
+        files: served?.files))
   }
 }

@@ -47,7 +47,7 @@ extension SimulatedWorld {
           ? .init(state: "unchanged")
           : .init(state: "started", detail: "the container does not exist")
       }
-    record.sum = node.generated?.installer.description ?? ""
+    record.digests = node.generated?.files.listing ?? ""
     return Self.printed(ServeReport.text(record))
   }
 
@@ -99,7 +99,7 @@ extension SimulatedWorld {
       return Self.printed(StageReport(.skipped, detail: "DC/OS is \(node.scriptState)").text)
     }
     guard servedRelease(at: url) != nil else {
-      return Self.failed("could not fetch dcos_install.sh: Connection refused")
+      return Self.printed(StageReport(.failed, detail: "Connection refused").text)
     }
     return Self.printed(
       StageReport(taskSchedule.steps.isEmpty ? .present : .staged, detail: "70 packages").text)
@@ -108,12 +108,12 @@ extension SimulatedWorld {
   private func installer(_ wanted: Installation) -> FetchedInstaller {
     let url = wanted.bootstrapURL + "/dcos_install.sh"
     return served(at: wanted.bootstrapURL).map {
-      FetchedInstaller(url: url, sum: $0.installer.description)
+      FetchedInstaller(url: url, sum: $0.files.installer.description)
     } ?? FetchedInstaller(url: url, sum: "", status: 7, http: 0, error: "Connection refused")
   }
 
   func installs(_ wanted: Installation) -> Bool {
-    served(at: wanted.bootstrapURL)?.installer == wanted.installer
+    served(at: wanted.bootstrapURL)?.files == wanted.files
   }
 
   func installed(

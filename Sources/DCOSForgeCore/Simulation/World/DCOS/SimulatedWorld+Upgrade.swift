@@ -6,7 +6,9 @@ import ForgeSupport
 
 extension SimulatedWorld {
   private func served(for upgrade: Upgrade) -> SimulatedNode.Generated? {
-    served(at: upgrade.bootstrapURL).flatMap { $0.inputs == upgrade.inputs ? $0 : nil }
+    served(at: upgrade.bootstrapURL).flatMap {
+      $0.inputs == upgrade.inputs && $0.files == upgrade.files ? $0 : nil
+    }
   }
 
   func planFetch(

@@ -130,6 +130,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case setUpDisks = "set-up-disks"
   case stepClock = "step-clock"
   case rerunUnits = "rerun-units"
+  case restartUnits = "restart-units"
   case repairZooKeeper = "repair-zookeeper"
   case repairMesos = "repair-mesos"
   case setAttributes = "set-attributes"
@@ -178,6 +179,7 @@ extension NodeTask {
     case .setUpDisks: .setUpDisks
     case .stepClock: .stepClock
     case .rerunUnits: .rerunUnits
+    case .restartUnits: .restartUnits
     case .repairZooKeeper: .repairZooKeeper
     case .repairMesos: .repairMesos
     case .setAttributes: .setAttributes

@@ -353,6 +353,7 @@ extension SimulatedWorld {
       let layer = machines[Self.volume(backing, in: definition.pool, on: hypervisor)]
     {
       node.satisfied = layer.satisfied
+      node.site = layer.site
       node.stage = layer.stage
       node.keys.file += layer.keys.file.filter { !seed.authorizedKeys.contains($0) }
     }

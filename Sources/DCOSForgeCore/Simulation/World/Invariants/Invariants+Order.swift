@@ -24,16 +24,17 @@ extension InvariantState {
     return "gate: DC/OS is installed on \(node) although \(master.name) is marked as unverified"
   }
 
-  /// Returns a violation if a node is told to expect another installer than the bootstrap node's.
+  /// Returns a violation if a node is told to expect other files than the bootstrap node's.
   func checkInstallerChecksum(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld)
     -> String?
   {
-    let wanted: SHA256Sum
+    let wanted: ServedFiles
     switch task {
-    case .preflight(let installation), .install(let installation): wanted = installation.installer
+    case .preflight(let installation), .install(let installation): wanted = installation.files
+    case .stagePackages(_, let files): wanted = files
     default: return nil
     }
-    guard let own = spec.bootstrap.flatMap({ world.node($0.name)?.generated?.installer }),
+    guard let own = spec.bootstrap.flatMap({ world.node($0.name)?.generated?.files }),
       own != wanted
     else { return nil }
     return "unchecked: \(node) would run an installer that differs from the bootstrap node's"

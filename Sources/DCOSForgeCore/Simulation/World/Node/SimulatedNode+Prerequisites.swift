@@ -19,6 +19,10 @@ extension SimulatedNode {
     return !Self.lacking.contains(item) || satisfied.contains(item)
   }
 
+  func isSatisfied(_ item: String, for preparation: Preparation) -> Bool {
+    item == "proxy" ? site == preparation.site : isSatisfied(item)
+  }
+
   /// Returns the results of a subset of DC/OS's preflight checks, in DC/OS's order.
   func preflightChecks(_ version: DCOSVersion) -> [(line: String, passes: Bool)] {
     let hasDocker = isSatisfied("docker") && isSatisfied("docker:service")
@@ -42,4 +46,8 @@ extension SimulatedNode {
     ]
     return checks
   }
+}
+
+extension Preparation {
+  var site: SimulatedNode.Site { .init(proxy: proxy, certificates: certificates) }
 }

@@ -18,10 +18,15 @@ package struct SimulatedNode: Sendable {
     var inputs: String
     /// The DC/OS versions for which there are upgrade scripts.
     var releases: [DCOSVersion]
-    var installer: SHA256Sum
+    var files: ServedFiles
     var masters: [IPv4Address]
     /// The configuration files that were the input, keyed like ``ActiveConfiguration/files``.
     var genconf: [String: [UInt8]] = [:]
+  }
+
+  struct Site: Hashable, Sendable {
+    var proxy: ProxySpec?
+    var certificates = ""
   }
 
   package let name: NodeName
@@ -62,6 +67,10 @@ package struct SimulatedNode: Sendable {
   package internal(set) var isClockSynchronised = false
   /// The prerequisites, such as `selinux`, that have been installed or fixed.
   package internal(set) var satisfied: Set<String> = []
+  /// The proxy and the CA certificates in the node's files.
+  var site = Site()
+  /// The boot in which Docker has missed a change of ``site``.
+  var staleDockerBoot: Int?
   /// The digests of the operator's scripts that have run successfully.
   var scripts: Set<String> = []
   /// The uploaded files and the private host key, by path.

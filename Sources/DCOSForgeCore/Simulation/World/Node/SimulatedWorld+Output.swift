@@ -1,5 +1,5 @@
 package import ForgeModel
-import ForgeNodeProtocol
+package import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
@@ -51,7 +51,7 @@ extension SimulatedWorld {
     case .fetchServed(let url):
       return cache.value(of: [url: served(at: url) != nil]) { fetched(url) }
     case .preflight(let wanted): return preflighted(wanted, taskSchedule, node)
-    case .stagePackages(let url): return staged(url, taskSchedule, node)
+    case .stagePackages(let url, _): return staged(url, taskSchedule, node)
     case .install(let wanted): return installed(wanted, taskSchedule, node)
     case .fetchPackages(let wanted): return fetchedPackages(wanted, taskSchedule, node)
     case .upgrade(let wanted): return upgraded(wanted, taskSchedule, node)
@@ -66,6 +66,7 @@ extension SimulatedWorld {
     case .repairZooKeeper(let repair): return repairedZooKeeper(repair, node)
     case .repairMesos(let repair): return repairedMesos(repair, node)
     case .setAttributes, .rerunUnits: return Self.printed(MaintenanceReport(detail: "").text)
+    case .restartUnits: return Self.printed(MaintenanceReport(detail: "").text)
     case .lease: return Self.printed(MaintenanceReport(detail: node.lease?.line ?? "").text)
     case .describe: return description(of: node)
     case .readPackages(let request): return packages(request, of: node)
@@ -135,7 +136,7 @@ extension SimulatedWorld {
     let awaitsNginx = now < node.dockerStarted.advanced(by: .seconds(5))
     let reports = Prerequisites.items(for: request.preparation).map { item in
       let isSatisfied =
-        node.isSatisfied(item)
+        node.isSatisfied(item, for: request.preparation)
         && !((awaitsDocker || node.outages["docker.service"] != nil) && item == "docker:service")
       return PrerequisiteRecord(
         item: item, state: isSatisfied ? .satisfied : .missing, detail: "simulated")
@@ -147,7 +148,7 @@ extension SimulatedWorld {
       generated: request.serving == nil ? nil : node.generated?.inputs,
       served: request.serving == nil || request.serving != node.serving || awaitsNginx
         || faults.contains(.installerHangs)
-        ? nil : node.generated?.installer)
+        ? nil : node.generated?.files)
     facts.release = DCOSVersion(release(of: node))
     if request.isExisting { facts.machine = .init(id: node.disk, claim: node.claim ?? "") }
     if request.account != nil {
@@ -163,6 +164,11 @@ extension SimulatedWorld {
     facts.restoring = node.restoring
     facts.isFenced = node.isFenced && node.installedRole == .master
     facts.scripts = node.scripts
+    if node.installedRole != nil,
+      node.site != request.preparation.site || node.staleDockerBoot == node.boots
+    {
+      facts.staleUnits = [Preparation.dockerUnit]
+    }
     return facts
   }
 
@@ -198,6 +204,11 @@ extension SimulatedWorld {
 extension SimulatedCluster {
   package static func installer(of inputs: String) -> SHA256Sum {
     SHA256Sum(hashing: Array(inputs.utf8))
+  }
+
+  package static func servedFiles(of inputs: String) -> ServedFiles {
+    let sum = installer(of: inputs)
+    return ServedFiles(installer: sum, others: ["bootstrap/0.bootstrap.tar.xz": sum])
   }
 
   /// Returns the checksum that a simulated node reports. A local file is never read, so its

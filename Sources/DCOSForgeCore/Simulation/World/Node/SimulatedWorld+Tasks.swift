@@ -13,6 +13,8 @@ extension SimulatedWorld {
     case nothing
     case configureTime(TimeSettings)
     case satisfy(String)
+    case setSite(SimulatedNode.Site)
+    case restartDocker
     case runScript(OperatorScript)
     case startGeneration(GenerateRequest)
     case serve(NginxSettings)
@@ -76,6 +78,9 @@ extension SimulatedWorld {
     case .rerunUnits(let units):
       let failed = units.filter { node.outages[$0]?.kind == .failed }.joined(separator: " ")
       taskSchedule.steps = [.work(.seconds(1), .systemctl("systemctl start \(failed)"))]
+    case .restartUnits(let units):
+      let restartsDocker = units.contains(Preparation.dockerUnit)
+      taskSchedule.steps = [.work(.seconds(3), restartsDocker ? .restartDocker : .nothing)]
     case .awaitCloudInit: taskSchedule.steps = [.wait(.cloudInit)]
     case .configureTime(let settings):
       if node.time != settings {
@@ -98,7 +103,7 @@ extension SimulatedWorld {
     case .preflight(let installation):
       taskSchedule.steps = [.work(drawn(timings.preflight, disk), .nothing)]
       taskSchedule.preflight = preflight(for: installation, node)
-    case .stagePackages(let url): taskSchedule.steps = stagingSteps(from: url, node)
+    case .stagePackages(let url, _): taskSchedule.steps = stagingSteps(from: url, node)
     case .install(let installation): install(installation, &taskSchedule, node)
     case .fetchPackages(let wanted):
       planFetch(wanted, &taskSchedule, node, in: drawn(timings.fetch, disk))
@@ -177,12 +182,14 @@ extension SimulatedWorld {
   ) {
     guard let node = machines[disk] else { return }
     for item in Prerequisites.items(for: preparation) {
-      if node.isSatisfied(item) {
+      if node.isSatisfied(item, for: preparation) {
         taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .satisfied))
       } else if item == "leftovers" {
         taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .failed))
       } else if !node.isSatisfied("leftovers") {
         taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .missing))
+      } else if item == "proxy" {
+        taskSchedule.steps.append(.work(.seconds(1), .setSite(preparation.site)))
       } else {
         taskSchedule.steps.append(.work(drawn(timings.prerequisite, disk), .satisfy(item)))
       }
@@ -269,6 +276,14 @@ extension SimulatedWorld {
       change(.changed(node.name, "time"))
       schedule(.clockSyncs, within: timings.clockSync, disk: disk)
     case .satisfy(let item): satisfy(item, &taskSchedule, node)
+    case .setSite(let site):
+      machines[disk]?.site = site
+      if node.installedRole != nil { machines[disk]?.staleDockerBoot = node.boots }
+      taskSchedule.reports.append(PrerequisiteRecord(item: "proxy", state: .fixed))
+      change(.changed(node.name, "proxy"))
+    case .restartDocker:
+      machines[disk]?.staleDockerBoot = nil
+      change(.changed(node.name, "docker"))
     case .runScript(let script):
       guard !Self.fails(script) else { break }
       machines[disk]?.scripts.insert(script.digest)

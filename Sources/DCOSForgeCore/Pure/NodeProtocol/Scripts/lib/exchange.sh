@@ -1,10 +1,11 @@
 # shellcheck shell=bash disable=SC1091,SC2034,SC2154
 # Shared code for upgrading DC/OS in place. Parameters: url (the bootstrap URL), inputs (the target
 # version, installer and configuration), and the parallel arrays releases, paths and sums: for each
-# installed release, its dcos_node_upgrade.sh (below url) and SHA-256.
+# installed release, its dcos_node_upgrade.sh (below url) and SHA-256. Also those of served.sh.
 
 mesosphere=/opt/mesosphere
 upgrade_script=$state_folder/upgrade/dcos_node_upgrade.sh
+repository=$state_folder/upgrade/repository
 # The paths that pkgpanda swaps, each through NAME.new and NAME.old.
 exchanged=("$mesosphere"/{active,bin,etc,include,lib,environment,environment.export} \
   "$mesosphere/active.buildinfo.full.json" /etc/systemd/system/dcos.target.wants)
@@ -44,6 +45,26 @@ fetch_upgrade() {
   done <"$upgrade_script"
   ((${#packages[@]})) || die "$url${paths[place]} lists no packages"
 }
+
+# mirror_missing: sets `missing` to the packages that the node lacks, and downloads them.
+mirror_missing() {
+  local id
+  missing=()
+  for id in "${packages[@]}"; do
+    [[ ! -d $mesosphere/packages/$id ]] || continue
+    missing+=("$id")
+    mirror "$repository" "packages/${id%%--*}/$id.tar.xz"
+  done
+}
+
+# add_missing: has pkgpanda unpack the verified downloads. dcos_node_upgrade.sh, which verifies
+# nothing, then has nothing left to fetch. Runs in a systemd unit (detached.sh).
+add_missing() (
+  set +u
+  ((${#missing[@]})) || exit 0
+  . "$mesosphere/environment.export" &&
+    pkgpanda fetch --repository-url="file://$repository" "${missing[@]}" && rm -rf "$repository"
+)
 
 # is_active: whether these packages are active and no swap was interrupted. Starts no process.
 is_active() {

@@ -14,12 +14,15 @@ quietly() {
   return 1
 }
 
-# replace_file FILE TEXT: writes a file atomically; keeps its mode and follows symlinks.
+# replace_file FILE TEXT [MODE]: writes a file atomically, and follows symlinks. Without MODE, the
+# file keeps its own.
 replace_file() {
   local file=$1 new
   [[ ! -L $file ]] || file=$(readlink -f "$file")
   mkdir -p "${file%/*}" && new=$(mktemp "$file.XXXXXX") || return
-  if [[ -e $file ]]; then
+  if [[ -n ${3-} ]]; then
+    chmod "$3" "$new"
+  elif [[ -e $file ]]; then
     cp -a "$file" "$new"
   else
     chmod 644 "$new"
@@ -33,14 +36,24 @@ replace_file() {
 }
 
 # reload_docker: restarts Docker, which reads CA certificates and proxy settings only at startup.
-# Does nothing once DC/OS is present, because a restart would kill its tasks.
+# Once DC/OS is present, a restart kills tasks, and so is a step of its own.
 reload_docker() {
   if unit_runs docker.service && [[ $dcos_state == absent ]]; then
     run_docker restart
   fi
 }
 
+# note_stale: remembers the units that must restart, before the files that show it are changed.
+note_stale() {
+  local unit pid
+  for unit in docker.service "${proxy_clients[@]}"; do
+    is_stale "$unit" || continue
+    replace_file "$stale_folder/$unit" "$pid" || return
+  done
+}
+
 fix_certificates() {
+  note_stale || return
   rm -f "$certificate_file"
   [[ -z $certificates ]] || replace_file "$certificate_file" "$certificates" || return
   # Remove the file on failure, so that the next run retries.

@@ -95,6 +95,9 @@ lacks_docker_repository() {
   done
 }
 
+# has_secret TEXT: whether a URL in a repository file may hold a password or a token.
+has_secret() { [[ $1 == *[@?]* ]]; }
+
 check_repositories() {
   local index file retired
   for file in "$repository_folder"/dcosforge-*.repo; do
@@ -106,6 +109,10 @@ check_repositories() {
     file=$repository_folder/${repository_files[index]}
     if [[ ! -r $file || $(<"$file") != "${repository_texts[index]}" ]]; then
       seen="${file##*/} does not match the configuration"
+      return 1
+    fi
+    if has_secret "${repository_texts[index]}" && [[ $(stat -Lc %a "$file") != ?00 ]]; then
+      seen="other users can read the password in ${file##*/}"
       return 1
     fi
   done

@@ -1,5 +1,17 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034,SC2154
 # The nginx container that serves genconf/serve.
+
+# read_digests DIRECTORY: sets `digests` to the recorded checksums of DIRECTORY/genconf/serve. If
+# none are recorded for this dcos_install.sh, fails and sets only that file's.
+read_digests() {
+  local own
+  own=$(cd "$1/genconf/serve" && sha256sum dcos_install.sh) || own=''
+  digests=''
+  [[ ! -r $state_folder/digests ]] || digests=$(<"$state_folder/digests")
+  [[ -n $own && $digests == *"$own"* ]] && return 0
+  digests=$own
+  return 1
+}
 
 # serving_fault DIRECTORY IMAGE ADDRESS:PORT: prints why the container does not serve
 # DIRECTORY/genconf/serve correctly, or nothing if it does. Changes nothing.

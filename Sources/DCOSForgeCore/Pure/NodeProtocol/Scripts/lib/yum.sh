@@ -47,15 +47,16 @@ g59mgJm2NXtzNbSRJbMamKpQ69mzLWGdFNsRd4aH7PT7uPAURaf7B5BVp3UyjERW
 -----END PGP PUBLIC KEY BLOCK-----'
 
 fix_repositories() {
-  local index file retired
+  local index file retired mode
   [[ ${repository_texts[*]-} != *"$docker_key_file"* ]] ||
     replace_file "$docker_key_file" "$docker_key" || return
   for file in "$repository_folder"/dcosforge-*.repo; do
     [[ -e $file && " ${repository_files[*]-} " != *" ${file##*/} "* ]] && quietly rm -f "$file"
   done
   for ((index = 0; index < ${#repository_files[@]}; index++)); do
-    replace_file "$repository_folder/${repository_files[index]}" "${repository_texts[index]}" ||
-      return
+    file=$repository_folder/${repository_files[index]} mode=644
+    ! has_secret "${repository_texts[index]}" || mode=600
+    replace_file "$file" "${repository_texts[index]}" $mode || return
   done
   switch_repositories || return
   find_retired

@@ -22,6 +22,12 @@ extension FactsReport {
     var digest: String
   }
 
+  private struct StaleRecord: Codable {
+    static let kind = "stale"
+
+    var unit: String
+  }
+
   private struct RebuildRecord: Codable, Hashable {
     static let kind = "rebuild"
 
@@ -99,9 +105,11 @@ extension FactsReport {
       dcos: try dcos.state(on: name),
       installedFrom: own.installed.isEmpty ? nil : own.installed,
       generated: bootstrap.flatMap { $0.generated.isEmpty ? nil : $0.generated },
-      served: bootstrap.flatMap { SHA256Sum($0.served) })
+      served: bootstrap.flatMap { ServedFiles(listing: $0.served) })
     release = dcos.release.flatMap { DCOSVersion($0) }
     scripts = Set(report.records(ScriptRecord.kind, as: ScriptRecord.self).map(\.digest))
+    let stale = report.records(StaleRecord.kind, as: StaleRecord.self).map(\.unit)
+    staleUnits = Preparation.siteUnits.filter(stale.contains)
     keys = report.records(KeysReport.kind, as: KeysReport.self).last
     resolvers = report.records(ResolversReport.kind, as: ResolversReport.self).last
     machine = report.records(MachineRecord.kind, as: MachineRecord.self).last
@@ -128,7 +136,7 @@ extension FactsReport {
     installation.release = facts.release?.description
     let node = NodeRecord(hostname: facts.hostname, installed: facts.installedFrom ?? "")
     let bootstrap = BootstrapRecord(
-      generated: facts.generated ?? "", served: facts.served?.description ?? "")
+      generated: facts.generated ?? "", served: facts.served?.listing ?? "")
     var own = NodeReport.line(NodeRecord.kind, node)
     if let machine = facts.machine { own += NodeReport.line(MachineRecord.kind, machine) }
     if let keys = facts.keys { own += NodeReport.line(KeysReport.kind, keys) }
@@ -137,6 +145,8 @@ extension FactsReport {
     for digest in facts.scripts.sorted() {
       own += NodeReport.line(ScriptRecord.kind, ScriptRecord(digest: digest))
     }
+    own += facts.staleUnits.map { NodeReport.line(StaleRecord.kind, StaleRecord(unit: $0)) }
+      .joined()
     if let state = facts.rebuild {
       own += NodeReport.line(RebuildRecord.kind, RebuildRecord(state: state))
     }

@@ -31,15 +31,17 @@ package struct FactsReport: Hashable, Sendable {
   package var restoring: UnfinishedRestore?
   /// The inputs of the last successful `dcos_generate_config.sh`, as one `NAME VALUE` line each.
   package var generated: String?
-  /// The SHA-256 of `dcos_install.sh`, if the bootstrap node serves the last generated files.
-  package var served: SHA256Sum?
+  /// The checksums of the last generated files, if the bootstrap node serves them.
+  package var served: ServedFiles?
+  /// The units that need a restart to use the configured proxy and CA certificates.
+  package var staleUnits: [String] = []
   /// The digests of the operator's scripts that have succeeded on the node.
   package var scripts: Set<String> = []
 
   package init(
     hostname: String, prerequisites: [PrerequisiteRecord], clock: ClockRecord?, isTimeSet: Bool,
     dcos: DCOSState, installedFrom: String? = nil, generated: String? = nil,
-    served: SHA256Sum? = nil
+    served: ServedFiles? = nil
   ) {
     self.hostname = hostname
     self.prerequisites = prerequisites

@@ -6,7 +6,8 @@ extension NodeScript {
     NodeScript(
       [("url", .text(url))],
       files: [
-        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.inspect_served_sh,
+        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.served_sh,
+        PackageResources.inspect_served_sh,
       ])
   }
 }
@@ -17,10 +18,11 @@ package struct ServedInstallation: Hashable, Sendable {
     static let kind = "configuration"
     var served: String
     var active: String
+    var digests: String
   }
 
-  /// The SHA-256 of `dcos_install.sh`.
-  package let installer: SHA256Sum
+  /// The checksums of the files as the master has downloaded them.
+  package let files: ServedFiles
 
   /// Throws unless the served files would install exactly the configuration that the master runs.
   package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
@@ -35,14 +37,16 @@ package struct ServedInstallation: Hashable, Sendable {
     let alternative =
       "or add a bootstrap node and the installer, which \(dcosforge: "recover-installer") "
       + "can rebuild"
-    guard fetched.isGood, let sum = SHA256Sum(script.sum) else {
+    guard fetched.isGood, SHA256Sum(script.sum) != nil else {
       throw ForgeError(
         .step, "cannot download \(url)/dcos_install.sh", on: name, observed: fetched.observation,
         next: [
           .external(.fixNode, "start the web server of the original bootstrap node, \(alternative)")
         ])
     }
-    guard !ids.served.isEmpty, ids.served == ids.active else {
+    guard !ids.served.isEmpty, ids.served == ids.active,
+      let files = ServedFiles(listing: ids.digests), files.coversPackages
+    else {
       throw ForgeError(
         .step, "\(url) serves a DC/OS configuration that is not the cluster's", on: name,
         observed: "served: \(ids.served.isEmpty ? "unknown" : ids.served.shortened(to: 80)), "
@@ -53,13 +57,15 @@ package struct ServedInstallation: Hashable, Sendable {
             "publish genconf/serve from the last installation or upgrade there, \(alternative)")
         ])
     }
-    installer = sum
+    self.files = files
   }
 
-  package static func text(_ installer: FetchedInstaller, served: String, active: String) -> String
-  {
-    NodeReport.line(FetchedInstaller.kind, installer)
-      + NodeReport.line(Configuration.kind, Configuration(served: served, active: active))
+  package static func text(
+    _ installer: FetchedInstaller, served: String, active: String, files: ServedFiles?
+  ) -> String {
+    let ids = Configuration(served: served, active: active, digests: files?.listing ?? "")
+    return NodeReport.line(FetchedInstaller.kind, installer)
+      + NodeReport.line(Configuration.kind, ids)
       + NodeReport.end
   }
 }

@@ -35,12 +35,12 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
         disposition: .retry, code: .installationNotServed)
     }
     let came = SHA256Sum(sum)
-    guard came == installation.installer else {
+    guard came == installation.files.installer else {
       throw ForgeError(
         .step, "dcos_install.sh checksum mismatch; the script was not run",
         on: node.description,
         observed: "\(url) returned SHA-256 \(came?.description ?? "unknown"), "
-          + "the bootstrap node has \(installation.installer)",
+          + "the bootstrap node has \(installation.files.installer)",
         next: [
           .external(
             .fixNode,

@@ -49,6 +49,7 @@ package struct InstallReport: Hashable, Sendable {
     for installer in report.records(FetchedInstaller.kind, as: FetchedInstaller.self) {
       try installer.check(installation, on: node)
     }
+    try FailedDownload.check(report, on: node)
     let record: Record = try report.record(Record.kind, of: action, on: node.description)
     let role = installation.role.installerArgument ?? ""
     let isDone = record.dcos == "installed" && record.roles == role

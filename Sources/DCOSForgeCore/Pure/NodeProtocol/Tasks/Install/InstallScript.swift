@@ -4,10 +4,14 @@ import ForgeModel
 extension NodeScript {
   static func install(_ installation: Installation) -> NodeScript {
     NodeScript(
-      installation.variables + [("stages", .text(installation.usesStagedPackages ? "1" : "0"))],
+      installation.variables + [
+        ("stages", .text(installation.usesStagedPackages ? "1" : "0")),
+        ("digests", .text(installation.files.listing)),
+      ],
       files: [
         PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
-        PackageResources.installer_sh, PackageResources.stage_sh, PackageResources.install_sh,
+        PackageResources.installer_sh, PackageResources.served_sh, PackageResources.stage_sh,
+        PackageResources.install_sh,
       ])
   }
 }
@@ -16,7 +20,7 @@ extension Installation {
   var variables: [(name: String, value: NodeScript.Value)] {
     [
       ("role", .text(role.installerArgument ?? "")), ("url", .text(bootstrapURL)),
-      ("installer", .text(installer.description)), ("inputs", .text(inputs)),
+      ("installer", .text(files.installer.description)), ("inputs", .text(inputs)),
       ("attributes", .text(mesosAttributes)), ("region", .text(region)), ("zone", .text(zone)),
       ("fails_with_network_manager", .text(version.failsWithNetworkManager ? "1" : "0")),
     ]

@@ -5,8 +5,7 @@ package struct Installation: Hashable, Sendable {
   package var role: NodeRole
   package var version: DCOSVersion
   package var bootstrapURL: String
-  /// The SHA-256 of `dcos_install.sh`, as the bootstrap node itself reports it.
-  package var installer: SHA256Sum
+  package var files: ServedFiles
   /// The parameters and genconf files from which the install files were generated. The node stores
   /// them so that later changes can be detected.
   package var inputs: String
@@ -19,14 +18,13 @@ package struct Installation: Hashable, Sendable {
   package var usesStagedPackages = true
 
   package init(
-    role: NodeRole, version: DCOSVersion, bootstrapURL: String, installer: SHA256Sum,
-    inputs: String,
+    role: NodeRole, version: DCOSVersion, bootstrapURL: String, files: ServedFiles, inputs: String,
     attributes: [String] = []
   ) {
     self.role = role
     self.version = version
     self.bootstrapURL = bootstrapURL
-    self.installer = installer
+    self.files = files
     self.inputs = inputs
     self.attributes = attributes
   }

@@ -20,6 +20,7 @@ extension Preparation {
     let el8Version = packages.el8DockerVersion ?? packages.dockerVersion
     return ProxySpec.variables(proxy) + [
       ("certificates", .text(certificates)),
+      ("proxy_for_dcos", .text(givesProxyToDCOS ? "1" : "0")),
       ("role", .text(role.rawValue)),
       ("packages", .list(needed.map { "\($0.name):\($0.command)" })),
       ("groups", .list(Prerequisites.groups(for: self))),

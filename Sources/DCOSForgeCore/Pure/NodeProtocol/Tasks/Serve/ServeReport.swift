@@ -4,24 +4,23 @@ package import ForgeModel
 package struct ServeReport: Hashable, Sendable {
   /// The reason why the container was recreated, or nil if it was already serving correctly.
   package var reason: String?
-  /// The SHA-256 of the served `dcos_install.sh`.
-  package var installer: SHA256Sum
+  package var files: ServedFiles
 
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "serving"
 
-    /// The outcome: `unchanged` or `started` on success, and `nothing`, `no-image`, `no-container`
-    /// or `no-answer` on failure.
+    /// The outcome: `unchanged` or `started` on success, and `nothing`, `incomplete`, `no-image`,
+    /// `no-container` or `no-answer` on failure.
     package var state: String
     /// The reason why the container was started, or what went wrong.
     package var detail: String
-    /// The SHA-256 of `genconf/serve/dcos_install.sh`, or empty if it does not exist.
-    package var sum: String
+    /// The ``ServedFiles/listing`` of `genconf/serve`.
+    package var digests: String
 
-    package init(state: String, detail: String = "", sum: String = "") {
+    package init(state: String, detail: String = "", digests: String = "") {
       self.state = state
       self.detail = detail
-      self.sum = sum
+      self.digests = digests
     }
   }
 
@@ -40,12 +39,12 @@ package struct ServeReport: Hashable, Sendable {
     default:
       throw Self.failure(record, serving, on: node)
     }
-    guard let sum = SHA256Sum(record.sum) else {
+    guard let files = ServedFiles(listing: record.digests), files.coversPackages else {
       throw ForgeError(
-        .step, "\(action) returned no SHA-256 for dcos_install.sh", on: node.description,
+        .step, "\(action) returned no checksums", on: node.description,
         disposition: .retry)
     }
-    installer = sum
+    self.files = files
   }
 
   package static func text(_ record: Record) -> String {
@@ -61,6 +60,13 @@ package struct ServeReport: Hashable, Sendable {
       switch record.state {
       case "nothing":
         ("no generated DC/OS files to serve", .run("up", to: "regenerate genconf/serve"))
+      case "incomplete":
+        (
+          "genconf/serve lacks a file of the installation",
+          .run(
+            .exec(["rm", "/var/lib/dcosforge/generated"], on: node),
+            to: "have the next run generate the files again")
+        )
       case "no-image":
         (
           "image \(serving.image) is not available",

@@ -6,7 +6,8 @@ extension NodeScript {
         ("archive", .text(serving.archive ?? "")), ("published", .text(serving.published)),
       ],
       files: [
-        PackageResources.capture_sh, PackageResources.serving_sh, PackageResources.serve_sh,
+        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.served_sh,
+        PackageResources.serving_sh, PackageResources.serve_sh,
       ])
   }
 }

@@ -1,12 +1,12 @@
 package import ForgeModel
 
 extension NodeScript {
-  static func stagePackages(_ url: String) -> NodeScript {
+  static func stagePackages(_ url: String, _ files: ServedFiles) -> NodeScript {
     NodeScript(
-      [("url", .text(url))],
+      [("url", .text(url)), ("digests", .text(files.listing))],
       files: [
-        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.stage_sh,
-        PackageResources.stage_packages_sh,
+        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.served_sh,
+        PackageResources.stage_sh, PackageResources.stage_packages_sh,
       ])
   }
 }

@@ -8,6 +8,8 @@ package struct Upgrade: Hashable, Sendable {
   package var inputs: String
   /// One script for each DC/OS version that the nodes run, and always at least one.
   package var scripts: [UpgradeScript]
+  /// The checksums without which the node accepts no package.
+  package var files: ServedFiles?
   package var part = Part.exchange
   /// An agent's Mesos ID and its running tasks, one per line. The agent stores them when its
   /// upgrade begins, and later phases ignore them.
@@ -25,10 +27,13 @@ package struct Upgrade: Hashable, Sendable {
     case end
   }
 
-  package init(bootstrapURL: String, inputs: String, scripts: [UpgradeScript]) {
+  package init(
+    bootstrapURL: String, inputs: String, scripts: [UpgradeScript], files: ServedFiles? = nil
+  ) {
     self.bootstrapURL = bootstrapURL
     self.inputs = inputs
     self.scripts = scripts
+    self.files = files
   }
 
   /// Returns the ID that a node stores while its upgrade to `inputs` is unfinished.
@@ -76,7 +81,7 @@ extension NodeScript {
   private static func files(_ task: [UInt8]...) -> [[UInt8]] {
     [
       PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
-      PackageResources.exchange_sh,
+      PackageResources.served_sh, PackageResources.exchange_sh,
     ] + task
   }
 }
@@ -86,7 +91,7 @@ extension Upgrade {
     [
       ("url", .text(bootstrapURL)), ("inputs", .text(inputs)),
       ("change", .text(Self.note(for: inputs))), ("part", .text(part.rawValue)),
-      ("tasks", .text(tasks)),
+      ("tasks", .text(tasks)), ("digests", .text(files?.listing ?? "")),
       ("releases", .list(scripts.map(\.release))), ("paths", .list(scripts.map(\.path))),
       ("sums", .list(scripts.map(\.sum))),
     ]

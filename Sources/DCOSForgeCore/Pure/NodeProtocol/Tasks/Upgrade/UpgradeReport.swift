@@ -44,6 +44,7 @@ package struct UpgradeReport: Hashable, Sendable {
     for came in report.records(FetchedInstaller.kind, as: FetchedInstaller.self) {
       throw Self.notFetched(came, on: name)
     }
+    try FailedDownload.check(report, on: node)
     let record: Record = try report.record(Record.kind, of: action, on: name)
     release = record.release
     noted = record.noted ?? ""

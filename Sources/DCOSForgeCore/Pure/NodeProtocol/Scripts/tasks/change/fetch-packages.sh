@@ -1,16 +1,9 @@
-# shellcheck shell=bash disable=SC1091,SC2154,SC2317
+# shellcheck shell=bash disable=SC2154
 # Downloads an upgrade's packages while the old ones run. Parameters: those of exchange.sh, and
 # fails_with_network_manager (the new release if it fails with NetworkManager, else empty).
 
 make_work_folder
 unit=dcosforge-fetch
-
-# fetch_packages: has pkgpanda download the packages. Runs in its own systemd unit (detached.sh).
-fetch_packages() {
-  set +u
-  . "$mesosphere/environment.export" || return
-  pkgpanda fetch --repository-url="$url" "${packages[@]}"
-}
 
 # has_room: whether the free space exceeds the size of the active packages.
 has_room() {
@@ -44,17 +37,18 @@ if ((!joined)) && [[ -e $state_folder/$unit.key && ! -e $state_folder/$unit.stat
       rm -rf -- "$mesosphere/packages/$id"
   done
 fi
-missing=0
+is_complete=1
 for id in "${packages[@]}"; do
-  [[ -d $mesosphere/packages/$id ]] || missing=1
+  [[ -d $mesosphere/packages/$id ]] || is_complete=0
 done
-if ((!missing)); then
+if ((is_complete)); then
   : >"$state_folder/$unit.log"
   report_upgrade present ''
 fi
 if ((!joined)); then
   has_room || report_upgrade no-room ''
-  run_detached "$inputs" fetch_packages mesosphere url packages fetch_packages
+  mirror_missing
+  run_detached "$inputs" add_missing mesosphere repository missing add_missing
   status=$REPLY
 fi
 case $status in

@@ -33,7 +33,7 @@ generate() {
   rm -rf --one-file-system /opt/.dcosforge-stage
   prove || return
   retire_checks || return
-  rm -f "$state_folder/generated" "$state_folder/upgrade-scripts"
+  rm -f "$state_folder"/{generated,upgrade-scripts,digests}
   if ((${#releases[@]})); then
     generate_upgrades || return
   else
@@ -57,7 +57,7 @@ retire_checks() {
   return 0
 }
 
-# Generates an upgrade script per release. The old packages stay served beside the new ones.
+# Generates an upgrade script per release. serve.sh withdraws the old configuration.
 generate_upgrades() {
   local release path sum
   for release in "${releases[@]}"; do

@@ -1,10 +1,12 @@
 # shellcheck shell=bash disable=SC2154,SC2317
 # Installs DC/OS on this node, or resumes doing so. Parameters: role, url, installer (the SHA-256 of
-# dcos_install.sh), inputs (what DC/OS was generated from, to record), attributes, region, zone,
-# stages (1 to use the staged packages).
+# dcos_install.sh), digests (see served.sh), inputs (what DC/OS was generated from, to record),
+# attributes, region, zone, stages (1 to use the staged packages).
 
 make_work_folder
 unit=dcosforge-install
+# The verified copy of the served files. It stays until setup has finished, which resumes at boot.
+repository=$installer_folder/repository
 
 # Runs in its own systemd unit (detached.sh). The preflight has passed in an earlier step; here it
 # would reject staged packages, or the files of an interrupted installation.
@@ -16,7 +18,7 @@ install_dcos() {
     systemctl stop dcos-setup.service dcos-download.service 2>/dev/null
     rm -rf --one-file-system /opt/mesosphere/* || return 1
   fi
-  cd "$installer_folder" || return 1
+  cd "$repository" || return 1
   bash dcos_install.sh --disable-preflight "$role" && rm -f /opt/mesosphere/.dcosforge-stage
 }
 
@@ -24,11 +26,29 @@ install_dcos() {
 choose_stage() {
   uses_stage=0
   [[ -e $stage_folder ]] && lock_stage || return 0
-  if ((stages && !resumes)) && plan_stage "$installer_folder/dcos_install.sh" && is_staged; then
+  if ((stages && !resumes)) && plan_stage && is_staged; then
     uses_stage=1
   else
     discard_stage
   fi
+}
+
+# fill_repository: downloads what the stage lacks, and writes a dcos_install.sh that installs from
+# those files. DC/OS verifies no download, but accepts a file:// URL, as its SSH installer uses one.
+fill_repository() {
+  local path name paths=() script=$repository/dcos_install.sh
+  while read -r _ path; do
+    name=${path##*/}
+    [[ $path != dcos_install.sh ]] || continue
+    ((uses_stage)) && [[ $path == bootstrap/* || -d $stage_folder/packages/${name%.tar.xz} ]] ||
+      paths+=("$path")
+  done <<<"$digests"
+  mirror "$repository" ${paths[@]+"${paths[@]}"}
+  sed -E -e "\#setup-flags/repository-url#,+2 s#[a-z]+://[^'[:space:]]+#file://$repository#" \
+    -e "s#[a-z]+://[^[:space:]]+(/bootstrap/[0-9a-f]+\.bootstrap\.tar\.xz)#file://$repository\1#" \
+    "$installer_folder/dcos_install.sh" >"$script" || die "cannot write $script"
+  [[ $(grep -cF "file://$repository" "$script") == 2 ]] ||
+    die 'dcos_install.sh has an unknown format, so its downloads cannot be verified'
 }
 
 # In all releases, the agent units read this file. The last assignment of a variable wins.
@@ -53,8 +73,8 @@ report() {
   look_at_dcos
   # From here on, /var/lib/dcos holds more than the files of user scripts.
   [[ $dcos_state == absent ]] || rm -f "$state_folder/was-empty"
-  # Remove the staged packages' manifest here too: setup may have finished by itself after a reboot.
-  [[ $dcos_state != installed ]] || rm -f /opt/mesosphere/.dcosforge-stage
+  # Clean up here, because setup may have finished by itself after a reboot.
+  [[ $dcos_state != installed ]] || rm -rf /opt/mesosphere/.dcosforge-stage "$repository"
   [[ $1 != installed && $1 != joined ]] || record_configuration
   json_file "$state_folder/$unit.log" 16384
   log=$REPLY
@@ -105,6 +125,7 @@ if ((!joined)); then
     exit 0
   fi
   choose_stage
+  fill_repository
   # Record the inputs before installing, so that a later run can compare them with its own.
   if ((!resumes)); then
     keep_file installed "$inputs"
@@ -112,7 +133,7 @@ if ((!joined)); then
     [[ -z $attributes ]] || set_attributes || die 'could not write the Mesos attributes'
     [[ -z $region ]] || set_fault_domain || die 'could not write the Mesos fault domain'
   fi
-  run_detached "$role $url" install_dcos role resumes uses_stage stage_folder installer_folder \
+  run_detached "$role $url" install_dcos role resumes uses_stage stage_folder repository \
     install_dcos
   status=$REPLY
   look_at_dcos

@@ -75,11 +75,18 @@ fix_firewalld() {
 }
 
 fix_proxy() {
-  rm -f "$proxy_file"
-  if [[ -n $proxy_text ]]; then
-    # The URL may hold a password.
-    mkdir -p "${proxy_file%/*}" && (umask 077 && printf '%s\n' "$proxy_text" >"$proxy_file")
-  fi
+  local unit drop_in drop_in_text
+  note_stale || return
+  [[ -z $proxy_text ]] || replace_file "$proxy_file" "$proxy_text" 600 || return
+  for unit in docker.service "${proxy_clients[@]}"; do
+    plan_drop_in "$unit"
+    if [[ -n $drop_in_text ]]; then
+      replace_file "$drop_in" "$drop_in_text" 644 || return
+    elif [[ -e $drop_in ]]; then
+      quietly rm -f "$drop_in" || return
+    fi
+  done
+  [[ -n $proxy_text ]] || rm -f "$proxy_file"
   quietly systemctl daemon-reload
   reload_docker
 }
@@ -251,7 +258,8 @@ fix_port_53() {
 }
 
 main() {
-  mkdir -p "$log_folder" || die "cannot create $log_folder"
+  # yum's messages may quote a URL with its password.
+  { mkdir -p "$log_folder" && chmod 700 "$log_folder"; } || die "cannot create $log_folder"
   # An earlier run that lost its connection may still be running.
   exec 9>"$state_folder/prepare.lock" || die "cannot write to $state_folder"
   flock -w "$lock_patience" 9 || die "another run is still preparing this node"

@@ -10,7 +10,8 @@ folder=$state_folder/scripts
 run_script() {
   local status=0
   umask 022
-  cd /root && env "${environment[@]}" "$folder/current" || status=$?
+  # Any user could read the arguments of `env`.
+  (cd /root && export "${environment[@]}" && exec "$folder/current") || status=$?
   rm -f "$folder/current"
   ((status != 0)) || : >"$folder/$digest.done"
   return $status

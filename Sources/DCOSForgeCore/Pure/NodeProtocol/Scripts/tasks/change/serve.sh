@@ -23,15 +23,31 @@ answers() {
   return 1
 }
 
+# withdraw: deletes the packages of earlier configurations, which may hold secrets. A node never
+# fetches its own again, and going back to a configuration generates it anew.
+withdraw() {
+  local file
+  for file in "$served"/packages/{*/*--setup_*,custom-check-bins/*}; do
+    [[ " ${served_paths[*]} " == *" ${file#"$served"/} "* ]] || rm -f -- "$file" || return
+  done
+}
+
+# record_digests: hashes the generated files once, so that nodes also refuse one that changes here.
+record_digests() {
+  url=file://$served list_served && withdraw || return
+  digests=$(cd "$served" && xargs -n 8 -P 4 sha256sum <<<"${served_paths[*]}") || return
+  mkdir -p "$state_folder" && keep_file digests "$digests"
+}
+
 report() {
-  local sum=''
-  [[ ! -r $served/dcos_install.sh ]] || sum=$(sha256sum <"$served/dcos_install.sh")
-  json serving state "$1" detail "$2" sum "${sum%% *}"
+  json serving state "$1" detail "$2" digests "${digests-}"
   finish
   exit 0
 }
 
 [[ -s $served/dcos_install.sh ]] || report nothing "$served/dcos_install.sh does not exist"
+read_digests "$folder" || record_digests 2>"$work/errors" ||
+  report incomplete "$(tail -n 3 "$work/errors")"
 if ! docker inspect --type image "$image" >/dev/null 2>&1; then
   if [[ -n $archive ]]; then
     docker load -i "$archive" >"$work/docker" 2>&1 || report no-image "$(tail -n 3 "$work/docker")"

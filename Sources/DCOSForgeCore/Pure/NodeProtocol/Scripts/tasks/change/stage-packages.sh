@@ -1,10 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # Stages DC/OS's packages: downloads and unpacks them ahead of the installation (see stage.sh).
-# dcos_install.sh is only read, so it needs no checksum here: install.sh later compares the stage
-# with a verified dcos_install.sh. Parameters: url.
+# Parameters: those of served.sh.
 
-# The work directory is in memory: dcos_install.sh holds configuration, which must not stay in the
-# free blocks of a prepared layer.
 make_work_folder
 # The space that unpacking needs, as a multiple of the archives' size.
 expansion=4
@@ -21,7 +18,8 @@ report() {
 list_archives() {
   local id ids name size index=0 lines=''
   local paths=("bootstrap/$bootstrap_id.bootstrap.tar.xz") folders=(.)
-  read_ids "bootstrap/$bootstrap_id.active.json" || return
+  fetch_verified "bootstrap/$bootstrap_id.active.json" "$work/active" &&
+    read_ids "$(<"$work/active")" || return
   for id in "${packages[@]}"; do
     [[ " ${ids[*]} " != *" $id "* ]] || continue
     paths+=("packages/${id%%--*}/$id.tar.xz") folders+=("packages/$id")
@@ -44,23 +42,16 @@ unpack_archives() {
   while read -r _ path folder && [[ ! -e $work/failed ]]; do
     claim=$((claim + 1))
     { : >"$work/claim.$claim"; } 2>/dev/null || continue
-    curl_options="--retry 3 -o $1" download "$path" && tar -xf "$1" -C "$stage_folder/$folder" &&
-      continue
+    fetch_verified "$path" "$1" && tar -xf "$1" -C "$stage_folder/$folder" && rm -f "$1" && continue
     echo "could not unpack $path" >>"$work/failed"
     return 1
   done <<<"$archives"
-  rm -f "$1"
 }
 
 lock_stage || die 'another run is still staging packages on this node'
 look_at_dcos
 [[ $dcos_state == absent ]] || report skipped "DC/OS is $dcos_state"
-if ! download dcos_install.sh >"$work/installer" 2>"$work/errors"; then
-  # Exit without discarding the stage: one from a prepared layer may still be the right one.
-  tail_of "$work/errors" 300
-  die "could not fetch dcos_install.sh: $REPLY"
-fi
-plan_stage "$work/installer" || report skipped "$REPLY"
+plan_stage || report skipped "$REPLY"
 ! is_staged || report present "${#packages[@]} packages"
 discard_stage || die "cannot remove $stage_folder"
 

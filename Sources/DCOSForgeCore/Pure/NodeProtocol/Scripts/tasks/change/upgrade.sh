@@ -17,7 +17,7 @@ upgrade() {
   for name in "${exchanged[@]}"; do
     [[ -e $name || ! -e $name.old ]] || mv "$name.old" "$name" || return
   done
-  keep_own_files || return
+  add_missing && keep_own_files || return
   (swap_packages) || status=$?
   return_own_files || return
   return "$status"
@@ -55,8 +55,8 @@ revert_scripts() {
     for file in "$mesosphere"/{active/dcos-config/bin,bin}/"$name"; do
       [[ ! -L $file && -e $expanded && $file -nt $expanded ]] || continue
       if [[ ! -d $work/config ]]; then
-        fetch config 60 "$url/packages/dcos-config/$configuration.tar.xz" -f
-        mkdir "$work/config" && tar -xf "$work/config.body" -C "$work/config" || return
+        fetch_verified "packages/dcos-config/$configuration.tar.xz" "$work/config.tar" &&
+          mkdir "$work/config" && tar -xf "$work/config.tar" -C "$work/config" || return
       fi
       [[ -e $work/config/bin/$name ]] || continue
       cp -p "$file" "$state_folder/$name.edited" || return
@@ -113,9 +113,10 @@ if ((!joined)); then
   fi
   [[ $fits == 1 || -e $mesosphere/install_progress ]] || is_active ||
     report_upgrade other-release ''
+  mirror_missing
   note_unfinished
   run_detached "$inputs" upgrade mesosphere exchanged fits upgrade_script packages upgrade \
-    swap_packages "${own_files_code[@]}"
+    repository missing add_missing swap_packages "${own_files_code[@]}"
   status=$REPLY
 fi
 is_active && [[ ! -d $waiting ]] && complete upgraded "$status"

@@ -18,18 +18,18 @@ observe() {
   json item item "$1" state $state detail "$seen"
 }
 
-# observe_serving: prints the generator's inputs, and the SHA-256 of dcos_install.sh if the expected
-# container serves exactly that file.
+# observe_serving: prints the generator's inputs, and the checksums of its files if the expected
+# container serves exactly its dcos_install.sh.
 observe_serving() {
-  local generated='' served='' installer=$serving_folder/genconf/serve/dcos_install.sh
+  local generated='' digests='' installer=$serving_folder/genconf/serve/dcos_install.sh
   if [[ -r $installer && -r $state_folder/generated ]]; then
     generated=$(<"$state_folder/generated")
     [[ -z $(serving_fault "$serving_folder" "$serving_image" "$serving_published") ]] &&
       curl -q --silent --fail --noproxy '*' --max-time 10 \
         "http://$serving_published/dcos_install.sh" | cmp -s - "$installer" &&
-      served=$(sha256sum <"$installer")
+      read_digests "$serving_folder"
   fi
-  json bootstrap generated "$generated" served "${served%% *}"
+  json bootstrap generated "$generated" served "$digests"
 }
 
 # observe_master: prints the active DC/OS release, when it was activated (Unix time), and since when
@@ -67,6 +67,14 @@ observe_machine() {
     sockets "${sockets:0:16384}" isEnterprise: "$enterprise" provider "$provider"
 }
 
+# observe_stale: prints the units that need a restart for the site's proxy and certificates.
+observe_stale() {
+  local unit
+  for unit in docker.service "${proxy_clients[@]}"; do
+    ! is_stale "$unit" || json stale unit "$unit"
+  done
+}
+
 # observe_scripts: the digests of the operator's scripts that have succeeded.
 observe_scripts() {
   local file
@@ -97,6 +105,7 @@ main() {
   fi
   print_filter
   items observe
+  [[ $dcos_state != installed ]] || observe_stale
   observe_scripts
   read_clock
   if time_is_set; then json time set: true; else json time set: false; fi

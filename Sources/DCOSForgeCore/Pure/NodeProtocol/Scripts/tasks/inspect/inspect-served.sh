@@ -4,17 +4,22 @@
 make_work_folder
 find_release
 fetch script 20 "$url/dcos_install.sh" -f
-sum='' served=''
+sum='' served='' digests=''
 if [[ $(<"$work/script.status") == 0 && -s $work/script.body ]]; then
   sum=$(sha256sum <"$work/script.body")
   # The script names its package list, and the list names the configuration.
-  fetch latest 10 "$url/cluster-package-list.latest" -f
-  list=$(head -c 100 "$work/latest.body" 2>/dev/null | tr -cd '0-9a-f')
-  if [[ -n $list ]] && grep -qF "$list" "$work/script.body"; then
-    fetch list 10 "$url/package_lists/$list.package_list.json" -f
-    served=$(grep -os -m 1 'dcos-config--setup_[0-9a-f]*' "$work/list.body")
+  if list_served && [[ ${served_paths[1]} =~ /([0-9a-f]+) ]] &&
+    grep -qF "${BASH_REMATCH[1]}" "$work/script.body" &&
+    [[ ${served_paths[*]} =~ dcos-config--setup_[0-9a-f]* ]]; then
+    served=${BASH_REMATCH[0]}
   fi
 fi
+if [[ -n $served && $served == "$configuration" ]]; then
+  for path in "${served_paths[@]}"; do
+    digest=$(download "$path" | sha256sum) || die "cannot download $path"
+    digests+="${digest%% *}  $path"$'\n'
+  done
+fi
 json_fetched installer script 0 sum "${sum%% *}"
-json configuration served "${served:0:100}" active "$configuration"
+json configuration served "${served:0:100}" active "$configuration" digests "$digests"
 finish

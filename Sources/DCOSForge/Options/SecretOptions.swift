@@ -1,0 +1,6 @@
+import ArgumentParser
+
+struct SecretOptions: ParsableArguments {
+  @Flag(help: "Print passwords and other secrets instead of [redacted].")
+  var showSecrets = false
+}
