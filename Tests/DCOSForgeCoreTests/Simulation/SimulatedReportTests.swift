@@ -5,6 +5,7 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeTestBasics
+@testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 @testable import ForgeWorld
 
