@@ -206,8 +206,16 @@ import Testing
     }
     var crowded = Samples.spec(on: 2)
     crowded.parallel.preparations = 1
+    var outdated = observed
+    outdated.only.domains[5].metadata?.pending = [.reactivation]
+    for case (let name, .facts(var facts)) in observed.nodes {
+      facts.filter = FilterReport(.loaded(digest: "old"), isInUse: true)
+      outdated.nodes[name] = .facts(facts)
+    }
     return [
       (large.spec, Planner(large, observed: Samples.empty).plan()),
+      (large.spec, Planner(wiped, observed: outdated, wiped: wipedNodes, force: true).plan()),
+      (large.spec, Planner(wiped, observed: outdated).plan()),
       (large.spec, Planner(wiped, observed: observed, wiped: wipedNodes, force: true).plan()),
       (crowded, Planner(Samples.wanted(crowded), observed: Samples.empty(on: 2)).plan()),
     ]

@@ -55,6 +55,6 @@ import Testing
     let login = DCOSCLISetup(url: tunnel.url, requiresLogin: true, options: ["--username=a b"])
     #expect(login.words == open.words + ["--username=a b"])
     #expect(login.notes.count == 1)
-    #expect(DCOSCLISetup.missing(DCOSVersion(1, 11, 2)).advice.contains("/dcos-1.11/dcos"))
+    #expect(DCOSCLISetup.missing.advice.contains("github.com/dcos/dcos-cli"))
   }
 }

@@ -19,6 +19,15 @@ import Testing
     try sandbox.node.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.node.program("usr/local/sbin/iptables", "echo -N DOCKER")
     try systemd(wants: ["dcos-net.service": "active running"])
+    try loadPacketFilter()
+  }
+
+  private func loadPacketFilter() throws {
+    try sandbox.node.write("etc/dcosforge/filter.sh", "digest=x\n")
+    try sandbox.node.write(
+      "etc/systemd/system/multi-user.target.wants/dcosforge-filter.service", "x")
+    try sandbox.node.write("run/dcosforge-filter", "digest=x\ncreate\n")
+    try sandbox.node.program("usr/local/sbin/ipset", "echo create")
   }
 
   /// Creates the only units that the stub `systemctl` knows, each with its state and substate.

@@ -379,8 +379,8 @@ import Testing
     let masters = ["10.1.1.49", "10.1.1.50", "10.1.1.51"].map(Samples.address)
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
-      (.readHealth(request), 47, 58_000), (.readQuorum(masters: masters), 13, 17_000),
-      (.facts(blueprint.factsRequest(master)), 30, 54_000),
+      (.readHealth(request), 47, 59_000), (.readQuorum(masters: masters), 13, 17_000),
+      (.facts(blueprint.factsRequest(master)), 30, 61_000),
     ]
     for (task, processes, bytes) in costs {
       // The last field of `/proc/loadavg` is the most recently assigned process ID.

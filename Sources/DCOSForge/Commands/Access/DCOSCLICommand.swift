@@ -32,7 +32,7 @@ struct DCOSCLICommand: AsyncParsableCommand {
   func run() async throws {
     let session = try cluster.open()
     guard ExternalProgram.find("dcos") != nil else {
-      throw DCOSCLISetup.missing(session.spec.dcos.version)
+      throw DCOSCLISetup.missing
     }
     let address = session.tunnelAddress(tunnel)
     let relay = try session.masterRelay()

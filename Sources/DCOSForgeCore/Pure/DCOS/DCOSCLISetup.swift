@@ -24,15 +24,13 @@ package struct DCOSCLISetup: Hashable, Sendable {
       ] : []
   }
 
-  package static func missing(_ version: DCOSVersion) -> ForgeError {
+  package static var missing: ForgeError {
     ForgeError(
       .configuration, "the dcos CLI was not found in PATH",
       next: [
         .external(
           .provideFile,
-          "download it from https://downloads.dcos.io/binaries/cli/linux/x86-64/"
-            + "dcos-\(version.major).\(version.minor)/dcos (the host is probably gone), or build "
-            + "https://github.com/dcos/dcos-cli (Go 1.12 or newer, `make`), then retry; "
+          "build https://github.com/dcos/dcos-cli (Go 1.12 or newer, `make`), then retry; "
             + "\(dcosforge: "nodes") and \(dcosforge: "services") show the same information "
             + "without it"
         )

@@ -20,6 +20,7 @@ import Testing
       clock: ClockRecord(isSynchronised: true, errorMilliseconds: 1.25, source: "chronyd"),
       isTimeSet: true, dcos: state, generated: "abc", served: Samples.served)
     facts.master = .init(release: "1.12.5", activated: 1_700_000_000, electing: 0)
+    facts.filter = FilterReport(.absent, isInUse: false)
     let result = CommandResult(status: .exited(0), standardOutput: FactsReport.text(facts))
     #expect(try FactsReport(result, on: node) == facts)
   }

@@ -28,7 +28,7 @@ import Testing
   @Test func bootstrapNodeNeedsASubsetOfAMastersPrerequisites() throws {
     let bootstrap = try items(.bootstrap, "1.11.2")
     #expect(bootstrap.contains("docker:service") && bootstrap.contains("firewalld"))
-    for item in ["port:53", "package:ipset", "group:docker", "leftovers", "cgroups"] {
+    for item in ["port:53", "group:docker", "leftovers", "cgroups"] {
       #expect(!bootstrap.contains(item), "\(item)")
     }
     #expect(Set(bootstrap).isSubset(of: try items(.master, "1.11.2")))

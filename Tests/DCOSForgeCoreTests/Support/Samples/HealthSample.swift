@@ -57,6 +57,7 @@ struct HealthSample {
     add("addresses", "1: lo    inet 127.0.0.1/8\n2: eth0    inet \(node.address)/24 brd x\n")
     add("docker", "OK")
     add("filter", "-P INPUT ACCEPT\n-P FORWARD DROP\n-N DOCKER\n-A FORWARD -j DOCKER-USER\n")
+    add("packet-filter", "loaded x")
     add("detect", "\(node.address)\n")
     if node.role == .master {
       let modeInEnsemble = leads ? "leader" : "follower"

@@ -38,8 +38,9 @@ extension GenconfReview {
     // Skip the addresses of DC/OS's own DNS, which the resolver check reports separately.
     found += list("resolvers").filter { !$0.hasPrefix("198.51.100.") }
       .map { outer("the resolver", resolversKey, $0) }
-    for name in ["bootstrap_url", "http_proxy", "https_proxy", "exhibitor_address"]
-    where !reported.contains(name) {
+    // A proxy that genconf does not name is derived from `proxy.url`, which is checked below.
+    let proxies = ["http_proxy", "https_proxy"].filter { document.keys[$0] != nil }
+    for name in ["bootstrap_url"] + proxies + ["exhibitor_address"] where !reported.contains(name) {
       found.append(values[name].flatMap { outer("the address", name, $0) })
     }
     found += zooKeeperHosts.map { outer("the ZooKeeper", "exhibitor_zk_hosts", $0.host) }

@@ -41,6 +41,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case reimage
   /// The restart of an agent on its old system disk, which an interrupted reimage did not erase.
   case resumeAgent = "resume-agent"
+  /// The update of the packet filters on the nodes that already run, before a new node needs them.
+  case updateFilters = "update-filters"
   /// The setup of the prerequisites on the VM that builds a prepared layer, ahead of `serve`.
   case layerBuilder = "layer-builder"
   /// The build of a layer with the prerequisites and the unpacked DC/OS packages.
@@ -75,8 +77,6 @@ package enum StepKind: String, CaseIterable, Sendable {
   case recordMigration = "record-migration"
   /// The immediate correction of a clock that has fallen behind or jumped.
   case stepClock = "step-clock"
-  /// The update of the packet filters on the nodes that already run, before a new node needs them.
-  case updateFilters = "update-filters"
   /// The reactivation of an agent that an interrupted restart left drained.
   case reactivate
   /// The operator's scripts that are due before the prerequisites.

@@ -72,6 +72,9 @@ package enum StepCatalog {
       .resumeAgent, .each(.agents), stage: .machines, retry: .node, typicalDuration: .seconds(15),
       limit: { $0.boot + $0.join }),
     StepRow(
+      .updateFilters, .once, stage: .machines, retry: .node, typicalDuration: .seconds(1),
+      limit: \.boot),
+    StepRow(
       .layerBuilder, .each(.nodes), stage: .machines, usesPreparationSlot: true, retry: .layer,
       typicalDuration: .seconds(130), limit: { $0.boot + $0.prerequisites },
       requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)],
@@ -158,9 +161,6 @@ package enum StepCatalog {
       limit: \.timeSync,
       requires: [.step(.reachable)],
       after: [.some(.stepClock, of: .bootstrap, "step-clock of the bootstrap node")]),
-    StepRow(
-      .updateFilters, .once, stage: .machines, retry: .node, typicalDuration: .seconds(1),
-      limit: \.boot),
     StepRow(
       .reactivate, .each(.agents), stage: .machines, retry: .hypervisor,
       typicalDuration: .seconds(10),
