@@ -22,6 +22,8 @@ struct Session {
   private(set) var stateDirectory: StateDirectory
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
+  /// The `--identity` key, which is tried where a node refuses the state directory's keys.
+  var spareKey: KeyPair? { didSet { keys.identity = spareKey?.fingerprint } }
   let clock = SystemClock()
   /// The errors of the hypervisors on which the run could not acquire the lease, by name. The run
   /// avoids these hypervisors even if they become reachable again.
@@ -45,6 +47,7 @@ struct Session {
       var session = self
       session.stateDirectory = try stateDirectory.selecting(spec)
       (session.user, session.keys) = try session.stateDirectory.readKeys(for: spec)
+      session.spareKey = spareKey
       return session
     }
   }
@@ -200,7 +203,9 @@ struct Session {
   private func shell(identity: KeyPair?) throws(ForgeError) -> any RemoteShell {
     guard spec.imported == nil else { return OpenSSHShell(for: spec) }
     let tunnel = spec.jumpHost.map { HostLink(to: $0).tunnel(within: limit?.duration) }
-    let former = identity == nil ? stateDirectory.formerUserKeys(besides: user).map(\.key) : []
+    let former =
+      identity == nil
+      ? stateDirectory.formerUserKeys(besides: user).map(\.key) + [spareKey].compactMap(\.self) : []
     guard !former.isEmpty else { return try SSHShell(identity: identity ?? user, tunnel: tunnel) }
     return FormerKeysShell(user, former: former) { (key) throws(ForgeError) in
       try SSHShell(identity: key, tunnel: tunnel)

@@ -33,6 +33,7 @@ extension HypervisorContractTests {
       try await hypervisor.setMetadata(metadata, uuid: domain.uuid)
       #expect(try await world.record(domain.uuid)?.metadata == metadata)
       try await hypervisor.revertDomain(uuid: domain.uuid, to: "b-one")
+      #expect(try await hypervisor.snapshots().allSatisfy { $0.metadata == domain.metadata })
       #expect(try await world.record(domain.uuid)?.metadata == domain.metadata)
       #expect(try await world.record(domain.uuid)?.state == .shutoff)
       await expectRefusal {

@@ -18,17 +18,18 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
 
   @OptionGroup var session: SessionOptions
   @OptionGroup var options: SnapshotOptions
+  @OptionGroup var identity: IdentityOptions
 
   @Argument(help: ArgumentHelp("The snapshot's name.", valueName: "name"))
   var name: SnapshotName
 
   func run() async throws {
     let name = name.text
+    let opened = try identity.added(to: session.open())
     if options.dryRun.isOn {
-      return try await session.open().dryRun(
-        Request(.snapshot(.restore, name: name)), as: session.output)
+      return try await opened.dryRun(Request(.snapshot(.restore, name: name)), as: session.output)
     }
-    try await options.run(in: try session.open(), as: session.output) { snapshots, delegate in
+    try await options.run(in: opened, as: session.output) { snapshots, delegate in
       try await snapshots.restore(name, delegate: delegate)
     }
   }

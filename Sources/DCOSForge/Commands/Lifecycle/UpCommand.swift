@@ -38,6 +38,7 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
   @OptionGroup var verbosity: VerboseOptions
   @OptionGroup var layers: LayerOptions
   @OptionGroup var risk: RiskOptions
+  @OptionGroup var identity: IdentityOptions
 
   @OptionGroup var extent: ExtentOptions
 
@@ -59,7 +60,7 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
   var yes = false
 
   func run() async throws {
-    var opened = try self.session.open()
+    var opened = try identity.added(to: self.session.open())
     if dryRun.isOn {
       return try await PlanCommand.show(
         opened, layers, risk, extent, as: self.session.output)

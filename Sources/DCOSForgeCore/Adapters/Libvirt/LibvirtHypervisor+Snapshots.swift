@@ -30,7 +30,7 @@ extension LibvirtHypervisor {
         return try domain.snapshots().map { name, xml in
           SnapshotRecord(
             domain: uuid, name: name, made: SnapshotXML.made(in: xml),
-            disks: SnapshotXML.disks(in: xml))
+            disks: SnapshotXML.disks(in: xml), metadata: SnapshotXML.metadata(in: xml))
         }
       }.flatMap(\.self).sorted { ($0.domain, $0.name) < ($1.domain, $1.name) }
     }

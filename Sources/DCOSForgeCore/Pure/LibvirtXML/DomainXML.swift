@@ -213,7 +213,11 @@ package enum DomainXML {
   }
 
   package static func metadata(in xml: String) -> VMMetadata? {
-    guard let root = XMLTree(xml), root.localName == "node",
+    XMLTree(xml).flatMap(metadata(of:))
+  }
+
+  static func metadata(of root: XMLTree) -> VMMetadata? {
+    guard root.localName == "node",
       let cluster = root["cluster"],
       let node = root["node"].flatMap({ NodeName($0) }),
       let role = root["role"].flatMap({ NodeRole(rawValue: $0) }),

@@ -1,3 +1,4 @@
+package import ForgeModel
 import FoundationXML
 
 /// The XML of snapshots (`https://libvirt.org/formatsnapshot.html`).
@@ -16,6 +17,11 @@ package enum SnapshotXML {
   package static func disks(in xml: String) -> [String] {
     DomainXML.disks(of: XMLTree(xml, root: "domainsnapshot")?.first("domain"))
       .compactMap(DomainXML.path)
+  }
+
+  package static func metadata(in xml: String) -> VMMetadata? {
+    XMLTree(xml, root: "domainsnapshot")?.first("domain")?.first("metadata")?
+      .first(localName: "node").flatMap(DomainXML.metadata(of:))
   }
 
   /// The valid timestamps, in seconds since 1970, up to the year 9999.

@@ -110,6 +110,29 @@ import Testing
     }
   }
 
+  @Test mutating func removedLineRevokesAStateDirectoryInAClusterWithoutVMs() throws {
+    for index in spec.nodes.indices {
+      spec.nodes[index].existing = ExistingMachine(
+        hostKey: try KeyPair.generate(comment: "host").publicKey)
+    }
+    let cluster = SimulatedCluster(seed: 11)
+    cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
+    let (owner, colleague) = (try stateDirectory("owner"), try stateDirectory("colleague"))
+    #expect(try adopt(owner, on: cluster).status == .success)
+    spec.ssh.authorizedKeys = [operatorKey.publicLine]
+    #expect(try adopt(colleague, on: cluster).status == .success)
+    let key = try colleague.keys(for: spec).user.publicKey
+    for isListed in [true, false] {
+      if !isListed { spec.ssh.authorizedKeys = [] }
+      let wanted = try wanted(owner)
+      let context = context(cluster, as: try owner.keys(for: spec).user)
+      try Simulation.run(on: cluster) { _ in
+        try await Workflow(Request(), wanted, context: context).run()
+      }.value.check()
+      #expect(cluster.state.nodes.allSatisfy { $0.authorizedKeys.contains(key) == isListed })
+    }
+  }
+
   @Test func existingMachineJoinsTheClusterButIsNeverCreatedWipedOrDestroyed() throws {
     let cluster = SimulatedCluster(seed: 11)
     cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])

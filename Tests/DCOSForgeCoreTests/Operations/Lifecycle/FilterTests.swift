@@ -134,6 +134,35 @@ import Testing
     #expect(try status(bench).summary == "healthy")
   }
 
+  @Test func repairWithAnOutdatedFileDoesNotReadmitARemovedEntry() throws {
+    var bench = try Bench.installed()
+    let filter = PacketFilter(bench.spec)
+    bench.spec.network.allowed = [Samples.allowed("192.0.2.0/24")]
+    #expect(try repair(bench) == nil)
+    #expect(bench.cluster.state.nodes.allSatisfy { $0.filter == filter })
+  }
+
+  @Test func changedAllowListNeedsConsentOnAgentsThatTheRunDoesNotInspect() throws {
+    var bench = try Bench.installed()
+    bench.spec.network.allowed = [Samples.allowed("192.0.2.0/24", roles: [.agent])]
+    try bench.up()
+    bench.spec.network.allowed = nil
+    let plan = try run(.up(.nodes([agent], until: .health)), bench).plan
+    #expect(plan.needsConfirmation)
+    #expect(plan.losses.compactMap(\.key.node?.description) == ["lxb002", "lxb003"])
+  }
+
+  @Test(arguments: [PowerAction.start, .restart])
+  func blankNodeWithoutIpsetCanBeStartedAndRestarted(_ action: PowerAction) throws {
+    var bench = try Bench.installed()
+    bench.spec.nodes.append(newcomer)
+    #expect(try run(.up(.nodes([newcomer.name], until: .machines)), bench).status == .success)
+    #expect(try !bench.node("lxb004").isSatisfied("package:ipset"))
+    if action == .start { bench.cluster.powerOff(newcomer.name) }
+    #expect(try bench.power(action, ["lxb004"]).status == .success)
+    #expect(try bench.up().status == .success && stale(bench) == nil)
+  }
+
   @Test func clusterThatAllowsEveryAddressIsNotPlainlyHealthy() throws {
     var bench = try Bench.installed()
     bench.spec.network.allowed = [Samples.allowed("0.0.0.0/0", roles: [.master])]

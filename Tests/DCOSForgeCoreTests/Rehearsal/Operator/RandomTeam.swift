@@ -20,7 +20,9 @@ struct RandomTeam {
   enum Person: String, CaseIterable { case ann, bob, cy }
 
   enum Move {
-    /// A new line in `ssh.authorized_keys`, an `up`, and that person's `adopt`.
+    /// A new line in `ssh.authorized_keys`, and an `up`.
+    case list(Person)
+    /// That, and the person's `adopt`.
     case join(Person)
     case leave(Person)
     /// The person runs the following commands, after an `adopt`.
@@ -44,8 +46,12 @@ struct RandomTeam {
   private var adopters: Set<Person> = []
   private var revokedUserKeys: Set<[UInt8]> = []
   private var replacedHostKeys: Set<[UInt8]> = []
-  private var snapshot: (name: String, author: Person)?
-  private var retiredBy: Person?
+  private var snapshot: (name: String, listed: Set<Person>)?
+  /// Who was listed when the agent retired.
+  private var listedOnKeptDisk: Set<Person>?
+  /// Whether the commands that bring old disks back get `--identity`.
+  var passesIdentity = true
+  private var identity: KeyPair?
 
   /// Creates the cluster from Ann's state directory.
   init(seed: UInt64) throws {
@@ -61,7 +67,7 @@ struct RandomTeam {
     return (0..<count).map { _ in
       let person = Person.allCases[draw.index(below: Person.allCases.count)]
       let moves: [Move] = [
-        .join(person), .join(person), .leave(person), .takeOver(person), .takeOver(person),
+        .list(person), .join(person), .leave(person), .takeOver(person), .takeOver(person),
         .rotate(), .rotate(killedAtChange: 1 + draw.index(below: 80)), .up, .stopAgent, .startAgent,
         .wipeAgent, .retireAgent, .returnAgent, .snapshot, .restore, .restore,
       ]
@@ -76,9 +82,11 @@ struct RandomTeam {
     log.append("# \(move)")
     let agent = agents[0].name
     switch move {
-    case .join(let person):
+    case .list(let person):
       listed.insert(person)
       try make(.up)
+    case .join(let person):
+      try make(.list(person))
       try adopt(as: person)
     case .leave(let person):
       guard person != current, listed.remove(person) != nil else { return }
@@ -99,26 +107,34 @@ struct RandomTeam {
       snapshot = nil
       try run(.wipe([agent], .cluster(until: .health)))
     case .retireAgent:
-      guard retiredBy == nil else { return }
-      (retiredBy, snapshot) = (current, nil)
+      guard listedOnKeptDisk == nil else { return }
+      (listedOnKeptDisk, snapshot) = (listed, nil)
       spec.nodes.removeAll { $0.name == agents[1].name }
       try make(.up)
-    // Only a state directory from the time of a kept disk or a snapshot can log in to it.
     case .returnAgent:
-      guard let person = retiredBy, listed.contains(person) else { return }
-      try make(.takeOver(person))
-      (retiredBy, snapshot) = (nil, nil)
+      guard try takeOver(asOneOf: listedOnKeptDisk ?? []) else { return }
+      defer { identity = nil }
+      (listedOnKeptDisk, snapshot) = (nil, nil)
       spec.nodes.append(agents[1])
       try make(.up)
     case .snapshot:
       let name = "s\(log.count)"
       try runSnapshots("create") { try await $0.create(name) }
-      snapshot = (name, current)
+      snapshot = (name, listed)
     case .restore:
-      guard let (name, author) = snapshot, listed.contains(author) else { return }
-      try make(.takeOver(author))
+      guard let (name, then) = snapshot, try takeOver(asOneOf: then) else { return }
+      defer { identity = nil }
       try runSnapshots("restore") { try await $0.restore(name) }
     }
+  }
+
+  /// Continues as someone whose key an old disk accepts, if any of them is still listed.
+  private mutating func takeOver(asOneOf people: Set<Person>) throws -> Bool {
+    let candidates = ([current] + Person.allCases).filter(people.intersection(listed).contains)
+    guard let person = candidates.first else { return false }
+    try make(.takeOver(person))
+    identity = passesIdentity ? personalKeys[person] : nil
+    return true
   }
 
   private mutating func adopt(as person: Person) throws {
@@ -160,9 +176,9 @@ struct RandomTeam {
     spec.ssh.authorizedKeys = Person.allCases.filter(listed.contains).compactMap {
       personalKeys[$0]?.publicLine
     }
-    let (wanted, directory) = (try wanted(), try directory(of: current))
+    let (wanted, directory, identity) = (try wanted(), try directory(of: current), identity)
     try command("\(action)") { cluster in
-      let context = try Self.context(wanted.spec, directory, cluster)
+      let context = try Self.context(wanted.spec, directory, cluster, identity: identity)
       let delegate = UnattendedDelegate(ring: StoredKeys(directory, wanted.spec))
       try await Workflow(Request(action), wanted, context: context).run(delegate: delegate).check()
     }
@@ -172,9 +188,9 @@ struct RandomTeam {
   private mutating func runSnapshots(
     _ name: String, _ body: @escaping @Sendable (Snapshots) async throws -> Void
   ) throws {
-    let (wanted, directory) = (try wanted(), try directory(of: current))
+    let (wanted, directory, identity) = (try wanted(), try directory(of: current), identity)
     try command("snapshot \(name)") { cluster in
-      let context = try Self.context(wanted.spec, directory, cluster)
+      let context = try Self.context(wanted.spec, directory, cluster, identity: identity)
       let snapshots = Snapshots(wanted.spec, keys: wanted.keys, context: context)
       try await body(snapshots)
       _ = try await snapshots.awaitHealth(within: .seconds(1200))
@@ -204,16 +220,19 @@ struct RandomTeam {
     try directory.settleHostKeys(of: cluster.state.domainRecords(on: "").compactMap(\.metadata))
     var wanted = Samples.wanted(spec)
     wanted.keys = try directory.keys(for: spec).all
+    wanted.keys.identity = identity?.fingerprint
     return wanted
   }
 
   static func context(
-    _ spec: ClusterSpec, _ directory: StateDirectory, _ cluster: SimulatedCluster
+    _ spec: ClusterSpec, _ directory: StateDirectory, _ cluster: SimulatedCluster,
+    identity: KeyPair? = nil
   ) throws(ForgeError) -> ForgeContext {
     let user = try directory.readKeys(for: spec).user
     var context = cluster.context(of: spec)
     context.shell = FormerKeysShell(
-      user, former: directory.formerUserKeys(besides: user).map(\.key)
+      user,
+      former: directory.formerUserKeys(besides: user).map(\.key) + [identity].compactMap(\.self)
     ) { cluster.shell(identity: $0) }
     return context
   }

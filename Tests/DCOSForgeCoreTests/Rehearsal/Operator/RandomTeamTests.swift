@@ -7,6 +7,7 @@ import Testing
 @testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
+@testable import ForgeTestSamples
 @testable import ForgeWorkflows
 @testable import ForgeWorld
 
@@ -39,6 +40,23 @@ import Testing
       .join(.bob), .wipeAgent, .snapshot, .join(.cy), .leave(.bob), .restore, .retireAgent,
       .leave(.cy), .returnAgent, .wipeAgent,
     ])
+  }
+
+  @Test(arguments: [true, false], [true, false])
+  func diskFromBeforeAnAdoptionNeverReturnsWithRevokedKeys(isSnapshot: Bool, passesIdentity: Bool)
+    throws
+  {
+    var team = try RandomTeam(seed: 1)
+    team.passesIdentity = passesIdentity
+    let moves: [RandomTeam.Move] = [
+      .list(.bob), isSnapshot ? .snapshot : .retireAgent, .takeOver(.bob), .leave(.ann), .rotate(),
+    ]
+    for move in moves { try team.make(move) }
+    let returning: RandomTeam.Move = isSnapshot ? .restore : .returnAgent
+    if passesIdentity { return try team.make(returning) }
+    let changes = team.cluster.state.changes
+    expectError(.refused, "would return with revoked keys") { try team.make(returning) }
+    #expect(team.cluster.state.changes == changes)
   }
 
   @Test func keyThatAnOperatorRotatedInIsRevokedWithTheirLine() throws {

@@ -16,6 +16,7 @@ struct FilterStep: Step {
     guard report.state == .absent else {
       return report.isChanged == true ? .changed("closed") : .unchanged("already closed")
     }
+    guard report.isInUse else { return .unchanged("has no prerequisites yet") }
     // Only a plan that has inspected the node can list what closing it interrupts.
     guard context.blueprint.request.command == .up else {
       return .unchanged(
@@ -62,7 +63,7 @@ extension StepContext {
     let request = FilterRequest(filter, for: node, ssh: spec.ssh, closes: closes)
     let result = try await run(.setFilter(request), on: node, timeout: connections.queryTimeout * 2)
     let report = try FilterReport(result, on: node.name)
-    let isLeftOpen = report.state == .absent && report.isInUse && !closes
+    let isLeftOpen = report.state == .absent && !(report.isInUse && closes)
     guard report.state == .loaded(digest: filter.digest) || isLeftOpen else {
       throw ForgeError(
         .step, "the packet filter is not in force after it was loaded", on: "\(node.name)",

@@ -137,10 +137,14 @@ package struct Adopt: Sendable {
   /// Returns the comment for a new user key, if the present one is revoked or not in use yet. The
   /// comment ties the key to the identity, so that both are revoked together.
   private func commentOfNewUserKey(_ keys: ClusterKeys, _ vms: [VMMetadata]) -> String? {
-    guard !vms.isEmpty, let identity = identityKey.flatMap({ AuthorizedKey($0.publicLine) }),
+    guard let identity = identityKey.flatMap({ AuthorizedKey($0.publicLine) }),
       let own = AuthorizedKey(keys.userPublicLine)
     else { return nil }
     let isListed = spec.ssh.authorizedKeys.contains { AuthorizedKey($0)?.blob == identity.blob }
+    // Existing machines record no revocations, so without VMs only a listed key can be a sponsor.
+    guard !vms.isEmpty || isListed && spec.existingNodes.count == spec.nodes.count else {
+      return nil
+    }
     let sponsor =
       identity.isUserKey(of: spec.name) && !isListed ? identity.sponsor : identity.fingerprint
     let isInUse = vms.contains { $0.records(userKey: own.line) }

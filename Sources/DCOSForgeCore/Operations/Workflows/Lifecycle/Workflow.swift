@@ -56,6 +56,19 @@ package struct Workflow: Sendable {
     let planner = self.planner(for: observed)
     var plan = planner.plan()
 
+    var returning: [VMMetadata] = []
+    for case .machine(_, let disk?) in plan.steps.map(\.action)
+    where wanted.keys.hasUserKey(of: disk) && !wanted.keys.hasHostKey(of: disk) {
+      returning.append(disk)
+    }
+    if case let keys = wanted.keys.reinstatingHostKeys(of: returning), keys != wanted.keys {
+      await connections.close()
+      var workflow = self
+      workflow.wanted.keys = keys
+      return try await workflow.prepare(
+        awaitingShutdowns: awaitingShutdowns, canConfirm: canConfirm)
+    }
+
     // Finding the agents' volumes that a surviving master does not know is slow, so it is done only
     // if the plan recreates the other masters from that master's data.
     for case .saveSurvivor(let masters) in plan.steps.map(\.action) where plan.refusals.isEmpty {

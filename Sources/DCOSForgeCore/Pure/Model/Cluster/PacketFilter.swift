@@ -33,8 +33,14 @@ package struct PacketFilter: Hashable, Sendable {
       ([entry.source?.description ?? ""] + entry.roles.map(\.rawValue) + entry.ports.map(\.text))
         .joined(separator: " ")
     }
-    let text = (nodes.sorted().map(\.description) + entries.sorted()).joined(separator: "\n")
-    digest = String(SHA256Sum(hashing: Array(text.utf8)).description.prefix(16))
+    digest = [nodes.sorted().map(\.description), entries.sorted()].map { (lines: [String]) in
+      SHA256Sum(hashing: Array(lines.joined(separator: "\n").utf8)).description.prefix(12)
+    }.joined(separator: "-")
+  }
+
+  /// Returns whether the filter with that digest has the same `network.allow`.
+  package func allowsTheSame(as other: String) -> Bool {
+    other.hasSuffix(digest.drop { $0 != "-" })
   }
 
   package func allowed(on role: NodeRole) -> [AllowedSource] {

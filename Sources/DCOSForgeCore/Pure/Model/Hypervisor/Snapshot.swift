@@ -7,6 +7,8 @@ package struct SnapshotRecord: Hashable, Sendable {
   package var made: Int64
   /// The paths of the disks that the domain had at that time.
   package var disks: [String]
+  /// The metadata that the domain had at that time.
+  package var metadata: VMMetadata?
 
   /// The name that the operator chose, without the timestamp that dcosforge appends.
   package var label: String {
@@ -22,7 +24,10 @@ package struct SnapshotRecord: Hashable, Sendable {
   /// ID, which allows only letters, digits and `-._`.
   package static func name(for label: String, at time: Int64) -> String { "\(label)._.\(time)" }
 
-  package init(domain: String, name: String, made: Int64, disks: [String]) {
+  package init(
+    domain: String, name: String, made: Int64, disks: [String], metadata: VMMetadata? = nil
+  ) {
+    self.metadata = metadata
     self.disks = disks
     self.domain = domain
     self.name = name

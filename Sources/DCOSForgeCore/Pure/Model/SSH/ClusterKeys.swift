@@ -31,6 +31,8 @@ package struct ClusterKeys: Hashable, Sendable {
   package var userPublicLine: String
   /// The public lines of its earlier user keys, which a snapshot or a kept disk may still accept.
   package var formerUserLines: [String] = []
+  /// The fingerprint of the `--identity` key, for disks from before the directory was adopted.
+  package var identity: String?
   package var hosts: [NodeName: Host]
   /// The error for each node whose stored key is unusable, and that is therefore not in `hosts`.
   package var faults: [NodeName: ForgeError] = [:]

@@ -73,7 +73,7 @@ package enum StepCatalog {
       limit: { $0.boot + $0.join }),
     StepRow(
       .updateFilters, .once, stage: .machines, retry: .node, typicalDuration: .seconds(1),
-      limit: \.boot),
+      limit: \.boot, losses: [.interrupt]),
     StepRow(
       .layerBuilder, .each(.nodes), stage: .machines, usesPreparationSlot: true, retry: .layer,
       typicalDuration: .seconds(130), limit: { $0.boot + $0.prerequisites },

@@ -128,6 +128,11 @@ struct KeptDiskReview {
       return refusal
     }
     guard nodeState.reusesSystemDisk || isReinstalled else { return nil }
+    if nodeState.reusesSystemDisk, let former = formerMetadata(of: node),
+      let refusal = blueprint.revokedKeysRefusal(booting: former, from: "its kept disk")
+    {
+      return refusal
+    }
     let lasting =
       isReinstalled
       ? formerMetadata(of: node)?.changes(preventingReimageTo: blueprint.metadata(node)) ?? []

@@ -6,7 +6,8 @@ import ForgeSupport
 ///
 /// A node that is in use and has never had a filter is closed only by `up`, with consent. So is one
 /// whose new filter would cut a connection. Every other filter is brought up to date by any command
-/// that inspects or boots its node.
+/// that inspects or boots its node. But `repair` introduces no other `network.allow`, because it
+/// often runs unattended with an outdated cluster file.
 struct FilterPlanner {
   private let inventory: ClusterInventory
   private let nodeStates: [NodeState]
@@ -15,6 +16,8 @@ struct FilterPlanner {
   /// The filter during the run. It accepts the VMs that are leaving, so that they can be drained.
   let filter: PacketFilter?
   private var needs: [NodeName: Need] = [:]
+  /// Whether the masters' filters all have another `network.allow` than the cluster file.
+  private var isAllowListNew = false
   private var spec: ClusterSpec { inventory.spec }
 
   private enum Need {
@@ -41,11 +44,18 @@ struct FilterPlanner {
       inventory.spec.isClosed
       ? PacketFilter(inventory.spec, leaving: Set(inventory.owned.map(\.metadata.address))) : nil
     guard let filter else { return }
+    var digests: [String] = []
+    for nodeState in nodeStates where nodeState.node.role == .master {
+      if case .loaded(let digest)? = nodeState.facts?.filter?.state { digests.append(digest) }
+    }
+    isAllowListNew = !digests.isEmpty && !digests.contains(where: filter.allowsTheSame)
     for nodeState in nodeStates {
       let need = need(of: nodeState, filter)
       needs[nodeState.node.name] = need
     }
   }
+
+  private var keepsAllowList: Bool { isAllowListNew && inventory.request.command == .repair }
 
   private func need(of nodeState: NodeState, _ filter: PacketFilter) -> Need? {
     guard let facts = nodeState.facts else {
@@ -66,7 +76,7 @@ struct FilterPlanner {
       {
         return .load("stopping firewalld erases its packet filter")
       }
-      return digest == filter.digest ? nil : .update
+      return digest == filter.digest || keepsAllowList ? nil : .update
     }
   }
 
@@ -110,10 +120,17 @@ struct FilterPlanner {
       !$0.node.role.isAgent && $0.facts != nil && needs[$0.node.name] != nil
     }
     let update = FilterUpdate(
-      filter: filter, unselected: isChanged ? runningUninspected : [], selected: outdated)
+      filter: filter, unselected: isChanged && !keepsAllowList ? runningUninspected : [],
+      selected: outdated)
     guard !(update.unselected + outdated).isEmpty else { return steps }
     let nodes = (update.unselected + outdated).nodeSet
-    return [step(.updateFilters(update), reason: "\(Self.outdated): \(nodes)")] + steps
+    var updating = step(.updateFilters(update), reason: "\(Self.outdated): \(nodes)")
+    if isAllowListNew {
+      updating.losses = update.unselected.map {
+        Loss(.interrupt, .access(nil), of: $0, "any connections that network.allow no longer lists")
+      }
+    }
+    return [updating] + steps
   }
 
   private var runningUninspected: [NodeName] {
@@ -190,6 +207,7 @@ struct FilterPlanner {
       return filtered.isEmpty
         ? [] : ["\(filtered.nodeSet): packet filters are not updated unless network.allow is set"]
     }
+    if keepsAllowList { return ["network.allow has changed; only \(dcosforge: "up") applies that"] }
     let open = nodeStates.map(\.node.name).filter(isLeftOpen)
     return open.isEmpty
       ? [] : ["\(open.nodeSet): open to other machines until \(dcosforge: "up") closes them"]

@@ -108,9 +108,15 @@ extension Blueprint {
     var change = KeyChange(
       listed: listed, own: own, found: report, isSeedInstalled: installed != nil)
     let present = found.file.compactMap(userKey).filter { $0.blob != own }
+    var revoked = wanted.revocations.revoked
+    // Without VMs, nothing records which keys were listed, but only those have become sponsors.
+    if request.command == .up, spec.nodes.allSatisfy({ $0.existing != nil }) {
+      let sponsors = Set(present.compactMap(\.sponsor))
+      revoked.formUnion(sponsors.subtracting(listedKeys.map(\.fingerprint)))
+    }
     let staying =
       metadata == nil
-      ? present.filter { request.command != .keys && !$0.isRevoked(by: wanted.revocations.revoked) }
+      ? present.filter { request.command != .keys && !$0.isRevoked(by: revoked) }
       : wanted.otherUserKeys.compactMap(AuthorizedKey.init)
     change.replaceUserKeys(present, by: staying)
     return change

@@ -12,7 +12,7 @@ package struct Revocations: Hashable, Sendable {
   fileprivate var isFileOutdated = false
 
   func leavesKeysUnchanged(_ metadata: VMMetadata) -> Bool {
-    isFileOutdated && revoked.isDisjoint(with: metadata.keyLabels.map(Self.fingerprint))
+    isFileOutdated && revoked.isDisjoint(with: metadata.listedKeys)
   }
 
   fileprivate static func fingerprint(_ label: String) -> String {

@@ -10,6 +10,10 @@ struct SettingsPlanner {
   let step: StepFactory
 
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
+    nodeState.reusesSystemDisk ? keySteps(nodeState) : settingSteps(nodeState)
+  }
+
+  private func settingSteps(_ nodeState: NodeState) -> [PlannedStep] {
     // Plan nothing for an unresponsive node that is about to restart, because its `restart` step
     // updates the SSH keys and resolvers itself.
     guard !nodeState.needsRollingRestart || nodeState.facts != nil else { return [] }
@@ -27,13 +31,14 @@ struct SettingsPlanner {
     }
   }
 
-  /// Returns ``steps(_:)`` and the change of a host key that was rotated while the VM was away.
+  /// Returns the steps for a disk that returns, whose host key may not be the current one.
   func keySteps(_ nodeState: NodeState) -> [PlannedStep] {
     guard let next = blueprint.wanted.keys.hosts[nodeState.node.name]?.next,
-      nodeState.vm?.metadata.parts[.hostKey] != HostKey.line(of: next.publicBytes)
-    else { return steps(nodeState) }
-    return steps(nodeState)
-      + [step(.hostKey(nodeState.node.name), reason: "its host key was rotated")]
+      nodeState.retainedMetadata?.parts[.hostKey] != HostKey.line(of: next.publicBytes),
+      blueprint.request.command.canRunStep(.hostKey)
+    else { return settingSteps(nodeState) }
+    return settingSteps(nodeState)
+      + [step(.hostKey(nodeState.node.name), reason: "its disk has another host key")]
   }
 
   func keysReason(_ nodeState: NodeState) -> String? {

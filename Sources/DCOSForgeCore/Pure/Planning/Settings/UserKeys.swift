@@ -8,6 +8,9 @@ extension VMMetadata {
     userKeys.contains(line) || parts[.userKey] == Blueprint.userKeyPart([line])
   }
 
+  /// The fingerprints of the keys that the node has from `ssh.authorized_keys`.
+  var listedKeys: [String] { keyLabels.map { String($0.prefix { $0 != " " }) } }
+
   /// Records that the node accepts these user keys too.
   package mutating func add(userKeys lines: [String]) {
     userKeys = Set(userKeys + lines).sorted()
@@ -15,9 +18,12 @@ extension VMMetadata {
 }
 
 extension ClusterKeys {
-  /// Returns whether the VM accepts the current user key or a former one.
+  /// Returns whether the VM accepts the current user key, a former one, or the identity. The latter
+  /// does not count for a revoked state directory, whose run would authorize it again.
   package func hasUserKey(of metadata: VMMetadata) -> Bool {
-    ([userPublicLine] + formerUserLines).contains(where: metadata.records)
+    if ([userPublicLine] + formerUserLines).contains(where: metadata.records) { return true }
+    return identity.map(metadata.listedKeys.contains) == true
+      && AuthorizedKey(userPublicLine)?.isRevoked(by: metadata.revokedKeys) == false
   }
 
   package func hasHostKey(of metadata: VMMetadata) -> Bool {
@@ -30,8 +36,8 @@ extension ClusterKeys {
     }
   }
 
-  /// Returns the keys with which a run gives VMs their current host keys back, after a snapshot has
-  /// reverted them to earlier ones.
+  /// Returns the keys with which a run gives VMs their current host keys back, after a snapshot or a
+  /// kept disk has brought back others.
   package func reinstatingHostKeys(of vms: [VMMetadata]) -> ClusterKeys {
     var keys = self
     for vm in vms {
@@ -69,7 +75,10 @@ extension WantedCluster {
         guard !recorded.contains(key.fingerprint), !keys.formerUserLines.contains(key.line) else {
           continue
         }
-        revocations.warnings.append("revokes another state directory's key \(key.label)")
+        revocations.warnings.append(
+          "revokes another state directory's key \(key.label)"
+            + (command == .keys
+              ? "" : "; \(dcosforge: "keys rotate") also replaces the host keys that it holds"))
         continue
       }
       otherUserKeys.append(key.line)
@@ -95,6 +104,28 @@ extension Blueprint {
   /// The value of ``VMMetadata/userKeys`` once a node has the wanted keys.
   var recordedUserKeys: [String] {
     wanted.otherUserKeys.isEmpty && wanted.revocations.revoked.isEmpty ? [] : wanted.userKeys
+  }
+
+  /// Returns a refusal if a disk would return with revoked keys that this run cannot remove.
+  func revokedKeysRefusal(booting disk: VMMetadata, from source: String) -> ForgeError? {
+    let revoked = wanted.revocations.revoked
+    let hasOtherUserKey =
+      !Set(disk.userKeys).isSubset(of: wanted.userKeys)
+      || !wanted.userKeys.contains(where: disk.records)
+    guard !revoked.isEmpty, !wanted.keys.hasUserKey(of: disk),
+      hasOtherUserKey || !revoked.isDisjoint(with: disk.listedKeys)
+    else { return nil }
+    return ForgeError(
+      .refused, "would return with revoked keys, and without yours to remove them",
+      on: disk.node.description,
+      observed: "\(source) is older than this state directory's key; it accepts "
+        + (disk.keyLabels.isEmpty ? "no listed key" : disk.keyLabels.brief),
+      next: [
+        .external(
+          .provideFile,
+          "pass one of those keys to up or snapshot restore with --identity, "
+            + "or ask an operator of that time")
+      ], disposition: .final)
   }
 
   func areUserKeysDue(in metadata: VMMetadata) -> Bool {

@@ -134,7 +134,9 @@ struct SnapshotPlanner {
         part.disks, by: vm)
         ?? missingDiskRefusal(part, of: vm)
     }
-    return snapshotPlan(stops + [revert] + starts, refusals: refusals)
+    let revokedKeys = inventory.owned.compactMap { part(of: name, in: $0)?.metadata }
+      .compactMap { blueprint.revokedKeysRefusal(booting: $0, from: "the snapshot") }.prefix(1)
+    return snapshotPlan(stops + [revert] + starts, refusals: refusals + revokedKeys)
   }
 
   private func part(of name: String, in vm: VM) -> SnapshotRecord? {

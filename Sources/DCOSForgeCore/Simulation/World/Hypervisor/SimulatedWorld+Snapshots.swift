@@ -33,7 +33,9 @@ extension SimulatedWorld {
     let made = (VirtualClock.calendarStart + now.sinceStart.wholeMilliseconds) / 1000
     snapshots[uuid, default: []].append(
       Snapshot(
-        record: SnapshotRecord(domain: uuid, name: name, made: made, disks: diskPaths(of: domain)),
+        record: SnapshotRecord(
+          domain: uuid, name: name, made: made, disks: diskPaths(of: domain),
+          metadata: domain.record.metadata),
         domain: domain,
         machine: domain.disk.flatMap { machines[$0] }))
     change(.hypervisor(verb: "create-snapshot", object: "\(domain.record.name) \(name)"))

@@ -15,7 +15,8 @@ extension SimulatedNode {
   /// Returns whether `set-filter.sh` would change the node.
   func loads(_ request: FilterRequest) -> Bool {
     filter == nil
-      ? request.closes || !isInUse : filterState != .loaded(digest: request.filter.digest)
+      ? (isInUse ? request.closes : isSatisfied("package:ipset"))
+      : filterState != .loaded(digest: request.filter.digest)
   }
 
   /// Returns whether a machine at this address, which `network.allow` does not list, gets through.

@@ -86,7 +86,8 @@ look_at_dcos
 changed=false
 case $(filter_state) in
   "loaded $filter_digest") ;;
-  absent) { ((!closes)) && is_in_use; } || changed=true ;;
+  # A blank node gets its filter after its prerequisites, which include ipset.
+  absent) if is_in_use; then ((!closes)); else ! have ipset; fi || changed=true ;;
   *) changed=true ;;
 esac
 ! $changed || install_filter
