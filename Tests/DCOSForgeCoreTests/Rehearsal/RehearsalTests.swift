@@ -111,7 +111,7 @@ import Testing
     #expect(simulationRun.commandRuns.last?.succeeded == true)
   }
 
-  @Test(arguments: ["lxzk02@9m", "lxb002@100s", "lxb002@20s"])
+  @Test(arguments: ["lxzk02@7m", "lxb002@100s", "lxb002@20s"])
   func stepWhoseNodeLosesPowerReportsThatTheVMIsOff(_ when: String) throws {
     let fault = try FaultSyntax.fault("powers-off=\(when)", of: Samples.spec)
     let run = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault])).commandRuns.first

@@ -119,6 +119,9 @@ import Testing
   private static let drift = "dns_search: old.example → outside.example"
 
   @Test func planAndAdoptRefuseASettingChangedOnTheNodesUntilItIsImportedAgain() throws {
+    cluster.change { world in
+      for node in world.nodes { world.removeFilter(of: node.name) }
+    }
     let old = try wanted()
     try adopt(old.spec)
     introduceDrift()

@@ -15,13 +15,13 @@ import Testing
 
 /// Tests of `up` after edits to the cluster file, and of `destroy`.
 @Suite(.limited(.cpu)) struct ChangeTests {
-  @Test func upRetiresAnAgentRemovedFromTheClusterFileAsItsLastChange() throws {
+  @Test func upRetiresAnAgentRemovedFromTheClusterFileAfterAllOtherChanges() throws {
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let report = try bench.up()
     #expect(report.status == .success)
     let changing = report.records.filter { $0.step.changes }.map(\.step.id)
-    #expect(changing.last == StepID(.retire, Samples.name("lxb003")))
+    #expect(changing.suffix(2) == [StepID(.retire, Samples.name("lxb003")), StepID(.pruneFilters)])
     #expect(bench.cluster.state.domains.values.count == 6)
     #expect(try !bench.up().plan.hasChanges)
   }

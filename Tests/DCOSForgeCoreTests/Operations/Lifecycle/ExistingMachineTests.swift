@@ -125,9 +125,9 @@ import Testing
     for isListed in [true, false] {
       if !isListed { spec.ssh.authorizedKeys = [] }
       let wanted = try wanted(owner)
-      let context = context(cluster, as: try owner.keys(for: spec).user)
-      try Simulation.run(on: cluster) { _ in
-        try await Workflow(Request(), wanted, context: context).run()
+      let user = try owner.keys(for: spec).user
+      try Simulation.run(on: cluster) { [self] in
+        try await Workflow(Request(), wanted, context: context($0, as: user)).run()
       }.value.check()
       #expect(cluster.state.nodes.allSatisfy { $0.authorizedKeys.contains(key) == isListed })
     }

@@ -83,7 +83,10 @@ import Testing
     bench.changeDomain("lxb001") { $0.isLinkDown = true }
     #expect(try problems(bench).map(\.kind) == [.machineStopped, .linkDown])
     let changes = try repair(bench).plan.steps.filter(\.changes).map(\.id.description)
-    #expect(changes.sorted() == ["start lxb001", "start lxzk02", "step-clock lxzk02"])
+    #expect(
+      changes.sorted() == [
+        "filter lxb001", "filter lxzk02", "start lxb001", "start lxzk02", "step-clock lxzk02",
+      ])
     bench.cluster.plant(.clockJumps(Samples.name("lxb002")))
     #expect(try problems(bench).map(\.resolution) == [.stepClock])
     #expect(try repair(bench).status == .success)

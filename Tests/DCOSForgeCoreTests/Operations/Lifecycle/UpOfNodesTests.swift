@@ -40,7 +40,7 @@ import Testing
     }.value
   }
 
-  @Test func upOfOneAgentContactsOnlyThatAgentTheMastersAndTheBootstrapNode() throws {
+  @Test func upOfOneAgentOnlyUpdatesTheFiltersOfTheOtherAgents() throws {
     let cluster = try cluster()
     let before = cluster.state.trace.count
     // The run does not check the other agents, so one of them may be down.
@@ -52,7 +52,8 @@ import Testing
       connections[node, default: 0] += 1
     }
     let asked = Set(["boot", "m1", "m2", "m3", "a10"].map(Samples.name))
-    #expect(Set(connections.keys) == asked)
+    #expect(asked.isSuperset(of: report.plan.steps.compactMap(\.id.node)))
+    #expect(connections.count == Self.spec.nodes.count - 1)
     #expect(connections.values.allSatisfy { $0 == 1 }, "\(connections)")
     #expect(report.records.contains { $0.step.id == StepID(.join, Self.new) })
     #expect(cluster.state.node(Samples.name("a3"))?.isUp == false)

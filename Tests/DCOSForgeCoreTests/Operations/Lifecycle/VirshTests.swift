@@ -269,7 +269,7 @@ import Testing
     var wanted = bench.wanted
     wanted.keys.hosts[Self.agent]?.key.publicBytes[0] = 99
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
-    #expect(report.records.compactMap(\.failure).first?.advice.contains("adopt --identity") == true)
+    #expect(report.status == .success && report.plan.warnings.joined().contains("adopt"))
     #expect(try bench.metadata("a1").parts[.hostKey] == key && bench.node("a1").isUp)
   }
 

@@ -10,10 +10,12 @@ struct AuthorizedKeysStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let metadata = node.existing == nil ? try await context.machines.vm(of: node).metadata : nil
     let found = try await keys(after: nil, context)
-    let former = context.blueprint.wanted.keys.formerUserLines.compactMap {
-      AuthorizedKey($0)?.blob
+    let own = context.blueprint.wanted.keys
+    let present = Set(found.file.compactMap { AuthorizedKey($0)?.blob })
+    func has(_ line: String) -> Bool {
+      AuthorizedKey(line).map { present.contains($0.blob) } == true
     }
-    if found.file.compactMap(AuthorizedKey.init).contains(where: { former.contains($0.blob) }) {
+    if own.formerUserLines.contains(where: has) || own.identity != nil && !has(own.userPublicLine) {
       try await authorizeCurrentKey(context)
     }
     let change = context.blueprint.keyChange(found, metadata: metadata)

@@ -56,6 +56,7 @@ package struct Workflow: Sendable {
     let planner = self.planner(for: observed)
     var plan = planner.plan()
 
+    // A kept disk must lose its revoked keys even if the state directory lacks its host key.
     var returning: [VMMetadata] = []
     for case .machine(_, let disk?) in plan.steps.map(\.action)
     where wanted.keys.hasUserKey(of: disk) && !wanted.keys.hasHostKey(of: disk) {

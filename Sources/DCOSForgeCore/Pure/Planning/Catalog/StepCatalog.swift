@@ -232,9 +232,10 @@ package enum StepCatalog {
       .generate, .each(.bootstrap), stage: .bootstrap, usesPreparationSlot: true,
       retry: .node, typicalDuration: .seconds(150), limit: { $0.generate + $0.transfer },
       // Generating the DC/OS configuration must follow the backup, because later runs take the
-      // generated files as proof that the backup exists.
+      // generated files as proof that the backup exists. From then on, a filter needs consent.
       requires: [
-        .step(.reachable), .step(.prerequisites), .step(.backup), .step(.uploadInstaller),
+        .step(.reachable), .step(.prerequisites), .step(.filter), .step(.backup),
+        .step(.uploadInstaller),
       ],
       after: [
         .some(.reachable, of: .members, "reachable of the nodes that verify a recovered installer")

@@ -34,7 +34,6 @@ package enum Command: String, CaseIterable, Sendable {
     .time, .prerequisites, .ipDetect, .reachPeers, .generate, .serve, .verifyServed, .fetch,
     .preflight, .installMaster, .installAgent, .join, .postScripts, .reimage, .recoverAgent,
     .resolvers, .layerBuilder, .uploadInstaller, .stagePackages, .updateFilters, .pruneFilters,
-    .hostKey,
   ])
   private static let rebuilding = installing.union([
     .saveSurvivor, .fenceMaster, .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys,

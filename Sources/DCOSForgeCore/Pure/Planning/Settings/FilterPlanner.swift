@@ -169,7 +169,8 @@ struct FilterPlanner {
 
   /// Returns the step that shuts out the VMs which `others` remove, unless a node has their address.
   func pruningSteps(after others: [PlannedStep]) -> [PlannedStep] {
-    let removed = Set(others.filter { [.retire, .remove].contains($0.id.kind) }.map(\.id.node))
+    let removed = Set(
+      others.filter { [.retire, .remove, .machine].contains($0.id.kind) }.map(\.id.node))
     let staying = inventory.owned.map(\.metadata).filter { !removed.contains($0.node) }
     let last = PacketFilter(spec, leaving: Set(staying.map(\.address)))
     guard let filter, last != filter else { return [] }

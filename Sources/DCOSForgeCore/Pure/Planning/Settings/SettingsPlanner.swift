@@ -10,10 +10,6 @@ struct SettingsPlanner {
   let step: StepFactory
 
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
-    nodeState.reusesSystemDisk ? keySteps(nodeState) : settingSteps(nodeState)
-  }
-
-  private func settingSteps(_ nodeState: NodeState) -> [PlannedStep] {
     // Plan nothing for an unresponsive node that is about to restart, because its `restart` step
     // updates the SSH keys and resolvers itself.
     guard !nodeState.needsRollingRestart || nodeState.facts != nil else { return [] }
@@ -31,14 +27,13 @@ struct SettingsPlanner {
     }
   }
 
-  /// Returns the steps for a disk that returns, whose host key may not be the current one.
+  /// Returns ``steps(_:)`` and the change of a host key that was rotated while the VM was away.
   func keySteps(_ nodeState: NodeState) -> [PlannedStep] {
     guard let next = blueprint.wanted.keys.hosts[nodeState.node.name]?.next,
-      nodeState.retainedMetadata?.parts[.hostKey] != HostKey.line(of: next.publicBytes),
-      blueprint.request.command.canRunStep(.hostKey)
-    else { return settingSteps(nodeState) }
-    return settingSteps(nodeState)
-      + [step(.hostKey(nodeState.node.name), reason: "its disk has another host key")]
+      nodeState.vm?.metadata.parts[.hostKey] != HostKey.line(of: next.publicBytes)
+    else { return steps(nodeState) }
+    return steps(nodeState)
+      + [step(.hostKey(nodeState.node.name), reason: "its host key was rotated")]
   }
 
   func keysReason(_ nodeState: NodeState) -> String? {
@@ -85,6 +80,12 @@ struct SettingsPlanner {
       } else if let found = nodeState.facts?.keys, let metadata = nodeState.retainedMetadata {
         texts = blueprint.keyChange(found, metadata: metadata).warnings(
           namingForeignKeys: changesKeys)
+      }
+      if let disk = nodeState.restoredMetadata,
+        let own = blueprint.wanted.keys.hosts[nodeState.node.name]?.next,
+        disk.parts[.hostKey] != HostKey.line(of: own.publicBytes)
+      {
+        texts.append("returns with another host key; run \(dcosforge: "adopt") afterward")
       }
       if nodeState.node.existing == nil,
         let other = blueprint.otherResolvers(nodeState.facts?.resolvers),

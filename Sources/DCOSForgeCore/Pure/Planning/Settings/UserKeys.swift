@@ -36,8 +36,8 @@ extension ClusterKeys {
     }
   }
 
-  /// Returns the keys with which a run gives VMs their current host keys back, after a snapshot or a
-  /// kept disk has brought back others.
+  /// Returns the keys with which a run reaches VMs that a snapshot or a kept disk has given other
+  /// host keys. The current ones become the next, which the step `host-key` installs.
   package func reinstatingHostKeys(of vms: [VMMetadata]) -> ClusterKeys {
     var keys = self
     for vm in vms {
