@@ -11,6 +11,7 @@ final class NetworkNamespace: Sendable {
 
   let name: String
   let address: IPv4Address
+  private let outer: String
 
   init() async throws {
     let number = try await Self.create()
@@ -19,7 +20,7 @@ final class NetworkNamespace: Sendable {
       throw Failed(description: "no address")
     }
     self.address = address
-    let outer = "dcfo\(number)"
+    outer = "dcfo\(number)"
     let inner = "dcfi\(number)"
     try await Self.run("ip link add \(outer) type veth peer name \(inner) netns \(name)")
     try await Self.run("ip address add 198.18.\(number).1/30 dev \(outer)")
@@ -51,7 +52,8 @@ final class NetworkNamespace: Sendable {
   }
 
   func remove() async throws {
-    try await Self.run("ip netns delete \(name)")
+    // The pair would outlive the namespace's name, and fail the next test that draws the number.
+    try await Self.run("ip link delete \(outer); ip netns delete \(name)")
   }
 
   private static func run(_ line: String) async throws {

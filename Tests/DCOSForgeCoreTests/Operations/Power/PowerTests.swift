@@ -194,7 +194,7 @@ import Testing
     let report = try bench.up()
     #expect(report.status == .success)
     let kinds = Dictionary(grouping: report.plan.steps, by: \.id.kind).mapValues(\.count)
-    #expect(kinds == [.start: 7, .reachable: 7, .quorum: 1, .health: 1])
+    #expect(kinds == [.start: 7, .reachable: 7, .filter: 7, .quorum: 1, .health: 1])
     #expect(
       report.records.filter { $0.step.id.kind == .start }.allSatisfy { $0.ended < .seconds(5) })
     #expect(bench.cluster.state.changes == healthy.changes + 7)

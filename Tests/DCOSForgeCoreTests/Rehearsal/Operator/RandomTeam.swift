@@ -182,6 +182,8 @@ struct RandomTeam {
       let delegate = UnattendedDelegate(ring: StoredKeys(directory, wanted.spec))
       try await Workflow(Request(action), wanted, context: context).run(delegate: delegate).check()
     }
+    // As the plan advises for a kept disk whose host key the state directory lacks.
+    if identity != nil { try adopt(as: current) }
     try judge()
   }
 
