@@ -174,7 +174,10 @@ import Testing
     observed.only.domains[5].state = .shutoff
     observed.nodes[Samples.name("lxb002")] = nil
     let plan = self.plan(observed)
-    #expect(plan.steps.map(\.id.description) == ["start lxb002", "reachable lxb002", "filter lxb002", "health"])
+    #expect(
+      plan.steps.map(\.id.description) == [
+        "start lxb002", "reachable lxb002", "filter lxb002", "health",
+      ])
     #expect(plan.steps[0].reason == "VM is shut off")
     observed.only.domains[5].metadata?.pending = [.installation]
     #expect(step(self.plan(observed), .machine, "lxb002") != nil)
