@@ -72,8 +72,8 @@ install_filter() {
   )
   # Loading comes first, so that no boot depends on rules that the node cannot load.
   bash -s <<<"$text" >&2 || die 'cannot load the packet filter'
-  replace_file "$unit_file" "$unit_text" && mkdir -p "${filter_link%/*}" &&
-    ln -sfn "$unit_file" "$filter_link" && replace_file "$filter_file" "$text" ||
+  { replace_file "$unit_file" "$unit_text" && mkdir -p "${filter_link%/*}" &&
+    ln -sfn "$unit_file" "$filter_link" && replace_file "$filter_file" "$text"; } ||
     die "cannot save the packet filter${problem:+: $problem}"
   # firewalld erases all rules when it starts, and D-Bus can start a unit that is only disabled.
   ! has_unit firewalld.service || unit_runs firewalld.service ||
@@ -81,7 +81,8 @@ install_filter() {
 }
 
 mkdir -p "$state_folder"
-exec 9>"$state_folder/filter.lock" && flock -w 60 9 || die 'another run is changing the packet filter'
+exec 9>"$state_folder/filter.lock"
+flock -w 60 9 || die 'another run is changing the packet filter'
 look_at_dcos
 changed=false
 case $(filter_state) in
