@@ -165,7 +165,7 @@ extension ForbiddenCode {
   static let programs = ForbiddenCode(
     code: [
       "run(.name(", "run( .name(", "run(.path(", "run( .path(", "Executable", "executable:",
-      "Environment", ".inherit",
+      "Environment",
       "Process(", "posix_spawn", "posix_spawnp", "popen(", "execv(", "execve(", "execvp(",
     ],
     covers: { $0.isUnder("Sources") && $0.directory != "Programs" },

@@ -32,20 +32,6 @@ extension SimulatedWorld {
     change(.changed(node.name, "packet filter"))
   }
 
-  /// Erases the filter's rules, as firewalld does when it starts.
-  package mutating func eraseFilter(of name: NodeName) {
-    if let disk = node(name)?.disk { machines[disk]?.isFilterErased = true }
-  }
-
-  /// Leaves the node as an installation without packet filters does.
-  package mutating func removeFilter(of name: NodeName) {
-    if let disk = node(name)?.disk { machines[disk]?.filter = nil }
-  }
-
-  package mutating func connect(_ client: String, to name: NodeName) {
-    if let disk = node(name)?.disk { machines[disk]?.clients.append(client) }
-  }
-
   /// Returns a violation unless every node accepts exactly the nodes of the cluster file.
   func staleFilter(of spec: ClusterSpec) -> String? {
     guard spec.isClosed else { return nil }
