@@ -34,6 +34,8 @@ import Testing
     ("[office.example.com]", "names are not resolved"), ("['10.0.0.1 -j ACCEPT']", "names are"),
     ("[{roles: master}]", "missing the required key"), ("10.0.0.1", "must be a list"),
     ("[{from: 10.0.0.1, ports: 0}]", "a port from 1"), ("[{from: 10.0.0.1, ports: -5}]", "a port"),
+    ("[{from: 10.0.0.1, ports: []}]", "for none, remove the entry"),
+    ("[{from: 10.0.0.1, roles: []}]", "for all roles"), ("['10.0.0.1:8080']", "under ports"),
     ("[{from: 10.0.0.1, ports: 90-80}]", "lower port first"),
     ("[{from: 10.0.0.1, roles: masters}]", "did you mean master?"),
     ("[{from: 10.0.0.1, port: 80}]", #"did you mean "ports"?"#),

@@ -119,6 +119,20 @@ struct FilterScriptTests {
     #expect(lines == ["absent", "loaded", "unloaded", "loaded", "", "2"])
   }
 
+  @Test(arguments: [true, false])
+  func erasedFilterIsLoadedFromTheSavedFileOnlyIfTheRequestKeepsTheList(keeps: Bool) async throws {
+    let sandbox = try NodeSandbox()
+    var other = FilterRequest(
+      PacketFilter(Samples.spec), for: Samples.spec.nodes[1], ssh: Samples.spec.ssh, closes: false)
+    other.keepsAllowList = keeps
+    try sandbox.write("other", NodeTask.setFilter(other).script)
+    let connection = "\(Self.listed)>10.1.1.49>1000"
+    let lines = try await run(
+      "apply; iptables -t mangle -F; bash /other >/report; state; probe '\(connection)'",
+      in: sandbox)
+    #expect(lines == ["loaded", keeps ? connection : ""])
+  }
+
   @Test func savedFileLoadsTheFilterAfterABootAndASecondRequestChangesNothing() async throws {
     let sandbox = try NodeSandbox()
     _ = try await run("apply", in: sandbox)

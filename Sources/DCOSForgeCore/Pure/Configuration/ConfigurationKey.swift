@@ -70,24 +70,31 @@ extension Key {
   }
 
   /// Creates a key for a list of scalars. With `orOne`, a single scalar counts as a list of one.
+  /// A list that `narrows` something applies to all if it is absent, so an empty one is refused.
   static func list<Value>(
     _ name: String, _ target: Target<[Value]>, _ type: ScalarType<Value>, _ summary: String,
-    orOne: Bool = false, minor isMinor: Bool = true, required isRequired: Bool = false,
-    example: JSONValue
+    orOne: Bool = false, narrows: Bool = false, minor isMinor: Bool = true,
+    required isRequired: Bool = false, example: JSONValue
   ) -> Key {
     let list = JSONValue.object(["type": "array", "items": type.fileSchema])
     return Key(name: name, isRequired: isRequired) { node, path, decoder, root in
       if let values = decoder.list(node, of: type, orOne: orOne, at: path) {
         root[keyPath: target] = values
+        guard narrows, values.isEmpty else { return }
+        decoder.report(
+          Finding(
+            id: "wrong-type", "\(path) is empty",
+            hint: "for all \(name), remove the key; for none, remove the entry", at: node.position))
       }
     } describe: { root in
       let values = root[keyPath: target].map(type.write)
+      let value: JSONValue = orOne && values.count == 1 ? values[0] : .array(values)
       return KeyDescription(
         name: name, summary: summary,
         kind: orOne ? "\(type.name), or a list of them" : "a list, each \(type.name)",
         schema: orOne ? .object(["anyOf": .array([type.fileSchema, list])]) : list,
         isRequired: isRequired, isMinor: isMinor,
-        value: orOne && values.count == 1 ? values[0] : .array(values), example: example)
+        value: narrows && values.isEmpty ? .none : .some(value), example: example)
     }
   }
 

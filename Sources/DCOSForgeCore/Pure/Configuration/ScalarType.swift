@@ -184,7 +184,8 @@ extension ScalarType where Value == IPRange {
     ) { IPRange($0) }.explained { text in
       let address = text.prefix { $0 != "/" }
       return IPRange(address) == nil
-        ? "names are not resolved" : "for this address alone, write \(address)"
+        ? "names are not resolved, and a port goes under ports"
+        : "for this address alone, write \(address)"
     }
   }
 }

@@ -134,12 +134,14 @@ import Testing
     #expect(try status(bench).summary == "healthy")
   }
 
-  @Test func repairWithAnOutdatedFileDoesNotReadmitARemovedEntry() throws {
+  @Test(arguments: [nil, "lxzk01", "lxb001"])
+  func repairWithAnOutdatedFileDoesNotReadmitARemovedEntry(erasing name: String?) throws {
     var bench = try Bench.installed()
     let filter = PacketFilter(bench.spec)
     bench.spec.network.allowed = [Samples.allowed("192.0.2.0/24")]
-    #expect(try repair(bench) == nil)
-    #expect(bench.cluster.state.nodes.allSatisfy { $0.filter == filter })
+    if let name { bench.cluster.change { $0.eraseFilter(of: Samples.name(name)) } }
+    #expect(try repair(bench)?.status == name.map { _ in .success })
+    #expect(bench.cluster.state.nodes.allSatisfy { $0.filter == filter && !$0.isFilterErased })
   }
 
   @Test func changedAllowListNeedsConsentOnAgentsThatTheRunDoesNotInspect() throws {

@@ -60,11 +60,17 @@ extension StepContext {
   fileprivate func load(_ filter: PacketFilter, on node: NodeSpec, closes: Bool)
     async throws(ForgeError) -> FilterReport
   {
-    let request = FilterRequest(filter, for: node, ssh: spec.ssh, closes: closes)
+    var request = FilterRequest(filter, for: node, ssh: spec.ssh, closes: closes)
+    request.keepsAllowList = blueprint.request.command.keepsAllowList
     let result = try await run(.setFilter(request), on: node, timeout: connections.queryTimeout * 2)
     let report = try FilterReport(result, on: node.name)
-    let isLeftOpen = report.state == .absent && !(report.isInUse && closes)
-    guard report.state == .loaded(digest: filter.digest) || isLeftOpen else {
+    let isAsRequested =
+      switch report.state {
+      case .absent: !(report.isInUse && closes)
+      case .unloaded: false
+      case .loaded(let digest): digest == filter.digest || request.keepsAllowList
+      }
+    guard isAsRequested else {
       throw ForgeError(
         .step, "the packet filter is not in force after it was loaded", on: "\(node.name)",
         next: [.external(.fixNode, "stop whatever replaces the node's iptables rules")],

@@ -83,7 +83,7 @@ package struct ClusterOwnership: Sendable {
   }
 
   package var missingKeys: ForgeError? {
-    vmMetadata.isEmpty || hasAnyKey ? nil : keys.missingUserKey(on: spec.name)
+    vmMetadata.isEmpty || hasAnyKey ? nil : missingUserKey(on: spec.name)
   }
 
   /// An error if no node can be inspected, because the VMs are foreign or all keys are missing.
@@ -107,6 +107,15 @@ package struct ClusterOwnership: Sendable {
 
   func error(for metadata: VMMetadata) -> ForgeError {
     hasUserKey(of: metadata)
-      ? keys.missingHostKey(of: metadata.node) : keys.missingUserKey(on: "\(metadata.node)")
+      ? keys.missingHostKey(of: metadata.node) : missingUserKey(on: "\(metadata.node)")
+  }
+
+  private func missingUserKey(on subject: String) -> ForgeError {
+    var error = keys.missingUserKey(on: subject)
+    let revoked = Set(vmMetadata.flatMap(\.revokedKeys))
+    guard AuthorizedKey(keys.userPublicLine)?.isRevoked(by: revoked) == true else { return error }
+    error.observed = "another operator has revoked its key, or rotated the cluster's keys"
+    error.next = Array(error.next.suffix(1))
+    return error
   }
 }

@@ -2,12 +2,16 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
+extension Command {
+  /// Whether nodes keep their `network.allow`, as an unattended run may have an outdated file.
+  package var keepsAllowList: Bool { self == .repair }
+}
+
 /// The planner for the nodes' packet filters.
 ///
 /// A node that is in use and has never had a filter is closed only by `up`, with consent. So is one
 /// whose new filter would cut a connection. Every other filter is brought up to date by any command
-/// that inspects or boots its node. But `repair` introduces no other `network.allow`, because it
-/// often runs unattended with an outdated cluster file.
+/// that inspects or boots its node.
 struct FilterPlanner {
   private let inventory: ClusterInventory
   private let nodeStates: [NodeState]
@@ -55,7 +59,7 @@ struct FilterPlanner {
     }
   }
 
-  private var keepsAllowList: Bool { isAllowListNew && inventory.request.command == .repair }
+  private var keepsAllowList: Bool { inventory.request.command.keepsAllowList }
 
   private func need(of nodeState: NodeState, _ filter: PacketFilter) -> Need? {
     guard let facts = nodeState.facts else {
@@ -70,13 +74,14 @@ struct FilterPlanner {
     case .absent: return report.isInUse ? .close(cutting: cut) : .load("has no packet filter")
     case .unloaded: return .load("its packet filter is not in force")
     case .loaded(let digest):
-      if digest != filter.digest, cut?.isEmpty == false { return .close(cutting: cut) }
+      let isKept = keepsAllowList && !filter.allowsTheSame(as: digest)
+      if digest != filter.digest, !isKept, cut?.isEmpty == false { return .close(cutting: cut) }
       if !nodeState.keepsSystemSetup,
         facts.prerequisites.contains(where: { $0.item == "firewalld" && $0.needsFix })
       {
         return .load("stopping firewalld erases its packet filter")
       }
-      return digest == filter.digest || keepsAllowList ? nil : .update
+      return digest == filter.digest || isKept ? nil : .update
     }
   }
 
@@ -120,12 +125,12 @@ struct FilterPlanner {
       !$0.node.role.isAgent && $0.facts != nil && needs[$0.node.name] != nil
     }
     let update = FilterUpdate(
-      filter: filter, unselected: isChanged && !keepsAllowList ? runningUninspected : [],
+      filter: filter, unselected: isChanged ? runningUninspected : [],
       selected: outdated)
     guard !(update.unselected + outdated).isEmpty else { return steps }
     let nodes = (update.unselected + outdated).nodeSet
     var updating = step(.updateFilters(update), reason: "\(Self.outdated): \(nodes)")
-    if isAllowListNew {
+    if isAllowListNew, !keepsAllowList {
       updating.losses = update.unselected.map {
         Loss(.interrupt, .access(nil), of: $0, "any connections that network.allow no longer lists")
       }
@@ -208,7 +213,9 @@ struct FilterPlanner {
       return filtered.isEmpty
         ? [] : ["\(filtered.nodeSet): packet filters are not updated unless network.allow is set"]
     }
-    if keepsAllowList { return ["network.allow has changed; only \(dcosforge: "up") applies that"] }
+    if keepsAllowList, isAllowListNew {
+      return ["network.allow has changed; only \(dcosforge: "up") applies that"]
+    }
     let open = nodeStates.map(\.node.name).filter(isLeftOpen)
     return open.isEmpty
       ? [] : ["\(open.nodeSet): open to other machines until \(dcosforge: "up") closes them"]

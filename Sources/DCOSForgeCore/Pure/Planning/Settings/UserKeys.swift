@@ -123,7 +123,7 @@ extension Blueprint {
       next: [
         .external(
           .provideFile,
-          "pass one of those keys to up or snapshot restore with --identity, "
+          "add --identity FILE, with the private key for one of those, to up or snapshot restore; "
             + "or ask an operator of that time")
       ], disposition: .final)
   }

@@ -12,11 +12,14 @@ extension SimulatedNode {
     FilterReport(filterState, isInUse: isInUse, clients: clients.joined(separator: ","))
   }
 
-  /// Returns whether `set-filter.sh` would change the node.
-  func loads(_ request: FilterRequest) -> Bool {
-    filter == nil
-      ? (isInUse ? request.closes : isSatisfied("package:ipset"))
-      : filterState != .loaded(digest: request.filter.digest)
+  /// Returns the filter that `set-filter.sh` would load, or nil if it would change nothing.
+  func filterToLoad(for request: FilterRequest) -> PacketFilter? {
+    guard let filter else {
+      return (isInUse ? request.closes : isSatisfied("package:ipset")) ? request.filter : nil
+    }
+    let isKept = request.keepsAllowList && !request.filter.allowsTheSame(as: filter.digest)
+    let next = isKept ? filter : request.filter
+    return isFilterErased || next != filter ? next : nil
   }
 
   /// Returns whether a machine at this address, which `network.allow` does not list, gets through.

@@ -140,8 +140,8 @@ extension SimulatedWorld {
       }
     case .setKeys, .setHostKey, .setResolvers: taskSchedule.steps = Self.settingSteps(of: task)
     case .setFilter(let request):
-      if node.loads(request) {
-        taskSchedule.steps = [.work(.milliseconds(200), .filter(request.filter))]
+      if let filter = node.filterToLoad(for: request) {
+        taskSchedule.steps = [.work(.milliseconds(200), .filter(filter))]
       }
     case .readLogs(let request) where request.follows:
       taskSchedule.steps = [.work(Self.followTime, .nothing)]

@@ -9,6 +9,8 @@ package struct FilterRequest: Hashable, Sendable {
   var sshPort: Int
   /// Whether the operator has agreed to filter a node that is in use and has no filter yet.
   package var closes: Bool
+  /// Whether a node that has saved a filter with another `network.allow` loads that one instead.
+  package var keepsAllowList = false
 
   package init(_ filter: PacketFilter, for node: NodeSpec, ssh: SSHSpec, closes: Bool) {
     self.filter = filter
@@ -71,6 +73,7 @@ package struct FilterRequest: Hashable, Sendable {
     NodeScript(
       Self.variables(digest: filter.digest) + [
         ("closes", .text(closes ? "1" : "0")), ("address", .text(address.description)),
+        ("keeps_list", .text(keepsAllowList ? "1" : "0")),
         ("ssh_port", .text(String(sshPort))),
         ("nodes", .list(filter.nodes.sorted().map(\.description))),
         ("iptables_rules", .text(rules(v6: false))), ("ip6tables_rules", .text(rules(v6: true))),

@@ -1,7 +1,8 @@
 # shellcheck shell=bash disable=SC2154
 # Loads the packet filter, and has each boot load it before the network is up. Parameters: those of
-# clients.sh, closes (1 to filter a node that is in use and has no filter), address, ssh_port, nodes
-# (their addresses), and iptables_rules and ip6tables_rules (for iptables-restore).
+# clients.sh, closes (1 to filter a node that is in use and has no filter), keeps_list (1 to
+# keep a saved filter that has another network.allow), address, ssh_port, nodes (their addresses),
+# and iptables_rules and ip6tables_rules (for iptables-restore).
 
 # load_family TOOL: replaces the filter's chains in one transaction. The mangle table's PREROUTING
 # comes before Docker's port forwarding. Calico puts a rule first there that accepts established
@@ -58,18 +59,26 @@ ExecStart=/bin/bash $filter_file
 [Install]
 WantedBy=multi-user.target"
 
-install_filter() {
-  local text unit_file=/etc/systemd/system/${filter_link##*/}
-  have ipset || die 'ipset is not installed'
+print_filter_script() {
   find_ssh_port
   # The node's own interface is filtered even if it is named like one of Docker's, such as br-ex.
   interface=$(ip -o -4 address show to "$address" | awk '$2 != "lo" { print $2; exit }')
-  text=$(
-    printf 'digest=%s\nset -o pipefail\nexport LC_ALL=C\n' "$filter_digest"
-    declare -p filter_digest filter_record interface ssh_port nodes iptables_rules ip6tables_rules
-    declare -f for_each_family family_rules live_rules load_family load_filter
-    echo load_filter
-  )
+  printf 'digest=%s\nset -o pipefail\nexport LC_ALL=C\n' "$filter_digest"
+  declare -p filter_digest filter_record interface ssh_port nodes iptables_rules ip6tables_rules
+  declare -f for_each_family family_rules live_rules load_family load_filter
+  echo load_filter
+}
+
+# The part of a digest after the hyphen stands for network.allow.
+keeps_saved_filter() {
+  local first
+  ((keeps_list)) && read -r first <"$filter_file" && [[ ${first#*-} != "${filter_digest#*-}" ]]
+} 2>/dev/null
+
+install_filter() {
+  local text unit_file=/etc/systemd/system/${filter_link##*/}
+  have ipset || die 'ipset is not installed'
+  if keeps_saved_filter; then text=$(<"$filter_file"); else text=$(print_filter_script); fi
   # Loading comes first, so that no boot depends on rules that the node cannot load.
   bash -s <<<"$text" >&2 || die 'cannot load the packet filter'
   { replace_file "$unit_file" "$unit_text" && mkdir -p "${filter_link%/*}" &&
@@ -87,6 +96,7 @@ look_at_dcos
 changed=false
 case $(filter_state) in
   "loaded $filter_digest") ;;
+  loaded*) keeps_saved_filter || changed=true ;;
   # A blank node gets its filter after its prerequisites, which include ipset.
   absent) if is_in_use; then ((!closes)); else ! have ipset; fi || changed=true ;;
   *) changed=true ;;
