@@ -154,10 +154,10 @@ extension ClusterFile {
       "from", \.source, .addressRange, "Address or range; it may also stand alone as the entry",
       required: true, example: "192.0.2.0/24"),
     .list(
-      "roles", \.roles, .role, "Roles that accept it; defaults to all", orOne: true,
+      "roles", \.roles, .role, "Roles that accept it; defaults to all", orOne: true, narrows: true,
       example: .array(["master"])),
     .list(
-      "ports", \.ports, .ports, "TCP and UDP ports; defaults to all", orOne: true,
+      "ports", \.ports, .ports, "TCP and UDP ports; defaults to all", orOne: true, narrows: true,
       example: .array([.integer(443), "8000-8100"])),
   ]
 
