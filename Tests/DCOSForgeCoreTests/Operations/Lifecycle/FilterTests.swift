@@ -194,6 +194,20 @@ import Testing
     #expect(try run(action, bench).status == .success && stale(bench) == nil)
   }
 
+  @Test func outdatedFilterThatCutsOffANodeIsNamedAsTheCause() throws {
+    var bench = try Bench.installed()
+    let earlier = PacketFilter(bench.spec)
+    bench.spec.nodes.append(newcomer)
+    try bench.up()
+    for name in [master, agent] {
+      let node = try bench.node(name.description)
+      bench.cluster.change { $0.load(earlier, on: node) }
+    }
+    let health = try status(bench)
+    #expect(health.verdict == .degraded && health.faultCode == .filterOutdated)
+    #expect(try bench.up().status == .success && stale(bench) == nil)
+  }
+
   @Test func retiredAgentIsShutOutByTheSameRunButOnlyOnceItIsOff() throws {
     var bench = try Bench.installed()
     let retired = bench.spec.nodes.removeLast()

@@ -53,6 +53,23 @@ struct Connectivity {
       cluster.annotate(&nodes[index], source)
     }
     cluster.markDeadListeners(&nodes)
+    cluster.markOutdatedFilters(&nodes)
+  }
+
+  /// Fails the `firewall` check of a node that others cannot reach, if its filter is outdated.
+  private func markOutdatedFilters(_ nodes: inout [NodeHealth]) {
+    let cutOff = Set(nodes.filter { $0[.connectivity]?.state == .fail }.map(\.node))
+    let targets = Set(
+      peers.values.filter { cutOff.contains($0.spec.name) }.flatMap(\.report.failedPortProbes)
+        .compactMap { peers[$0.server]?.spec.name })
+    for index in nodes.indices where targets.contains(nodes[index].node) {
+      let checks = nodes[index].components
+      guard let part = checks.firstIndex(where: { $0.codes.contains(.filterOutdated) }) else {
+        continue
+      }
+      nodes[index].components[part] = ComponentHealth(
+        .firewall, .fail(checks[part].evidence, .filterOutdated))
+    }
   }
 
   /// Warns about ZooKeeper servers that do not listen on the election port. ZooKeeper keeps serving
