@@ -156,7 +156,8 @@ import Testing
   }
 
   /// Seeds whose sequences once left an agent drained, hid a kept disk, or blamed the network.
-  @Test(arguments: [156, 1572, 1784, 1816]) func sequenceThatOnceBrokeARuleKeepsAll(seed: Int) {
+  @Test(arguments: [156, 187, 980, 1572, 1784, 1816])
+  func sequenceThatOnceBrokeARuleKeepsAll(seed: Int) {
     noSequenceOfMovesSurprisesTheOperator(seed: seed)
   }
 

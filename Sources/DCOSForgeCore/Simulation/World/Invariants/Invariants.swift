@@ -311,7 +311,8 @@ package struct InvariantState: Sendable {
         domain.record.metadata?.hasCompletedFirstBoot == true,
         let disk = domain.disk
       {
-        bootedDisks.insert(disk)
+        // An interrupted undo leaves a domain whose disk it has erased.
+        if world.machines[disk] != nil { bootedDisks.insert(disk) }
         recordDisksAndDevices(of: domain, in: world)
       }
     case .runStarted, .runKilled:
