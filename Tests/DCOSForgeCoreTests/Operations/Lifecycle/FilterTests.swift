@@ -199,12 +199,12 @@ import Testing
     let earlier = PacketFilter(bench.spec)
     bench.spec.nodes.append(newcomer)
     try bench.up()
-    for name in [master, agent] {
-      let node = try bench.node(name.description)
-      bench.cluster.change { $0.load(earlier, on: node) }
+    bench.cluster.change { world in
+      for node in world.nodes where node.name != newcomer.name { world.load(earlier, on: node) }
     }
     let health = try status(bench)
-    #expect(health.verdict == .degraded && health.faultCode == .filterOutdated)
+    #expect(health.verdict == .degraded, "\(health.summary)")
+    #expect(health.faultCode == .filterOutdated, "\(health.summary)")
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
 
