@@ -165,6 +165,13 @@ import Testing
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
 
+  @Test func addingANodeNeedsNoConsentForAClientThatIsRefusedAlready() throws {
+    var bench = try Bench.installed()
+    bench.cluster.change { $0.connect("192.0.2.9 443", to: master) }
+    bench.spec.nodes.append(newcomer)
+    #expect(try !bench.plan().needsConfirmation)
+  }
+
   @Test func clusterThatAllowsEveryAddressIsNotPlainlyHealthy() throws {
     var bench = try Bench.installed()
     bench.spec.network.allowed = [Samples.allowed("0.0.0.0/0", roles: [.master])]

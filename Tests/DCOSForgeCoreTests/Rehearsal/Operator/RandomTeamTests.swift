@@ -59,6 +59,11 @@ import Testing
     #expect(team.cluster.state.changes == changes)
   }
 
+  @Test(arguments: TestSize.sample(Array(50...58)))
+  func snapshotOfAnUnfinishedRotationCanBeRestored(killedAtChange change: Int) throws {
+    try play([.rotate(killedAtChange: change), .snapshot, .restore])
+  }
+
   @Test func keyThatAnOperatorRotatedInIsRevokedWithTheirLine() throws {
     try play([.join(.bob), .takeOver(.bob), .rotate(), .takeOver(.ann), .leave(.bob), .join(.bob)])
   }

@@ -74,8 +74,9 @@ struct FilterPlanner {
     case .absent: return report.isInUse ? .close(cutting: cut) : .load("has no packet filter")
     case .unloaded: return .load("its packet filter is not in force")
     case .loaded(let digest):
-      let isKept = keepsAllowList && !filter.allowsTheSame(as: digest)
-      if digest != filter.digest, !isKept, cut?.isEmpty == false { return .close(cutting: cut) }
+      let changesList = !filter.allowsTheSame(as: digest)
+      let isKept = keepsAllowList && changesList
+      if changesList, !isKept, cut?.isEmpty == false { return .close(cutting: cut) }
       if !nodeState.keepsSystemSetup,
         facts.prerequisites.contains(where: { $0.item == "firewalld" && $0.needsFix })
       {

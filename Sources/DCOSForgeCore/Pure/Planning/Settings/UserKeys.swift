@@ -43,8 +43,8 @@ extension ClusterKeys {
     for vm in vms {
       guard var host = hosts[vm.node], host.generation == vm.generation else { continue }
       keys.missing[vm.node] = nil
-      guard !hasHostKey(of: vm),
-        let earlier = vm.parts[.hostKey].flatMap(ForgeModel.HostKey.publicKey)
+      guard let earlier = vm.parts[.hostKey].flatMap(ForgeModel.HostKey.publicKey),
+        earlier != host.key.publicBytes, earlier != host.next?.publicBytes
       else { continue }
       host.next = host.next ?? host.key
       host.key.publicBytes = earlier
