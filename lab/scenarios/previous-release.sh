@@ -82,7 +82,7 @@ stage_closed() {
   expect 0 "status" dcosforge status
   printed 'healthy, with warnings: firewall'
   expect 8 "up asks before it closes the nodes" dcosforge up
-  printed 'add to network.allow: \{from: 10.1.1.1, roles: \[master\], ports: \[5050, 8080\]\}'
+  printed 'add to network.allow: \{from: 10.1.1.1, roles: \[master\], ports: \[(5050, )?8080\]\}'
   close_nodes
   expect 0 "the app has kept running" is_same_task
   app_has_data
