@@ -81,8 +81,13 @@ stage_closed() {
   note_task
   expect 0 "status" dcosforge status
   printed 'healthy, with warnings: firewall'
+  # A connection that its client has closed is known only to conntrack, which native nodes cannot
+  # read. So the master gets an open connection, and the emulated agent a closed one.
+  exec 7<>"/dev/tcp/${masters[0]}/5050"
+  expect 0 "a client calls the agent" http "http://${agents[0]}:5051/health"
   expect 8 "up asks before it closes the nodes" dcosforge up
-  printed 'add to network.allow: \{from: 10.1.1.1, roles: \[master\], ports: \[(5050, )?8080\]\}'
+  exec 7<&-
+  printed 'network.allow: \{from: 10.1.1.1, roles: \[master, agent\], ports: \[5050, 5051, 8080\]\}'
   close_nodes
   expect 0 "the app has kept running" is_same_task
   app_has_data
