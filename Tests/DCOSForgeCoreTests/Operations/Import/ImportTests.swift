@@ -27,8 +27,8 @@ import Testing
 
 /// Tests of `import` and `adopt` on a simulated cluster without any trace of dcosforge.
 @Suite(.limited(.cpu)) struct ImportTests {
-  private let cluster: SimulatedCluster
-  private let keys = ClusterKeys(userPublicLine: "", hosts: [:])
+  let cluster: SimulatedCluster
+  let keys = ClusterKeys(userPublicLine: "", hosts: [:])
 
   /// A world in which lxb003 is a spare machine without DC/OS.
   private static let world = Result {
@@ -53,7 +53,7 @@ import Testing
     cluster = SimulatedCluster(beginningWith: try Self.world.get(), seed: 5, faults: .none)
   }
 
-  private func imported(_ inventory: String? = nil) throws -> ImportedCluster {
+  func imported(_ inventory: String? = nil) throws -> ImportedCluster {
     let listed = try inventory.map { try Inventory(Array($0.utf8), file: "hosts").hosts } ?? []
     return try Simulation.run(on: cluster) { cluster in
       try await Import(shell: cluster.shell, login: OperatorLogin()) { _ in }
@@ -62,7 +62,7 @@ import Testing
   }
 
   /// Imports the cluster, appends `nodes` to its cluster file, and reads the files back.
-  private func wanted(adding nodes: String = "") throws -> WantedCluster {
+  func wanted(adding nodes: String = "") throws -> WantedCluster {
     let found = try imported()
     let spec = try #require(readClusterFile(found.file.text + nodes).cluster)
     var wanted = WantedCluster(spec: spec, keys: keys)
@@ -71,7 +71,7 @@ import Testing
     return wanted
   }
 
-  @discardableResult private func adopt(
+  @discardableResult func adopt(
     _ spec: ClusterSpec, genconf: GenconfFiles? = nil
   ) throws -> RunReport {
     try Simulation.run(on: cluster) { cluster in
@@ -102,7 +102,7 @@ import Testing
   }
 
   /// Changes the nodes' DNS search domain as DC/OS's own upgrade script would.
-  private func introduceDrift(
+  func introduceDrift(
     _ names: [String] = ["lxzk01", "lxzk02", "lxzk03", "lxb001", "lxb002"]
   ) {
     cluster.change { world in
@@ -116,7 +116,7 @@ import Testing
   }
 
   private static let bootstrap = "  - {names: lxb003, role: bootstrap, address: 10.1.1.15}\n"
-  private static let drift = "dns_search: old.example → outside.example"
+  static let drift = "dns_search: old.example → outside.example"
 
   @Test func planAndAdoptRefuseASettingChangedOnTheNodesUntilItIsImportedAgain() throws {
     cluster.change { world in
@@ -391,17 +391,6 @@ import Testing
     #expect(lines.joined().ranges(of: " -c a").count == 3)
   }
 
-  private func reimport(
-    _ found: ImportedCluster, into first: ImportedCluster, base: String,
-    options: OperatorLogin = OperatorLogin(), canEdit: Bool = true
-  ) throws -> Reimport {
-    Reimport(
-      found, into: try #require(readClusterFile(first.file.text).cluster),
-      file: Array(first.file.text.utf8), genconf: GenconfFiles(first.genconf), base: base,
-      options: options
-    ) { canEdit ? readClusterFile(String(decoding: $0, as: UTF8.self)).cluster : nil }
-  }
-
   @Test func importDoesNotAdviseAdoptingAClusterThatDcosforgeCreated() throws {
     cluster.change { world in
       for disk in world.machines.keys { world.machines[disk]?.hasRecord = true }
@@ -411,101 +400,6 @@ import Testing
       for disk in world.machines.keys { world.machines[disk]?.claim = "adopted" }
     }
     #expect(try imported().nextCommand == .dcosforge("adopt"))
-  }
-
-  @Test func changesThatAnImportCouldNotWriteAreAppliedByTheNextImport() throws {
-    let first = try imported()
-    var active = first.active
-    active.checkPrograms["disk"] = Samples.sum
-    func found() -> ImportedCluster {
-      ImportedCluster(
-        file: first.file, genconf: first.genconf, active: active, unreachable: [:], warnings: [])
-    }
-    #expect(try found().base() == first.base())
-    active.record.release = "1.11.9"
-    let failed = try reimport(found(), into: first, base: first.base(), canEdit: false)
-    #expect(failed.changes.count == 2 && failed.files.isEmpty)
-    let next = try reimport(found(), into: first, base: failed.base(after: found()))
-    #expect(next.changes == failed.changes && next.kept.isEmpty)
-  }
-
-  @Test func secondImportStoresNewSSHLoginOptions() throws {
-    let first = try imported()
-    #expect(try reimport(first, into: first, base: first.base()).changes.isEmpty)
-    var options = OperatorLogin()
-    options.identityFile = "/keys/new"
-    options.jumpHost = "jo@bastion.example"
-    let update = try reimport(first, into: first, base: first.base(), options: options)
-    #expect(update.changes.count == 1 && update.warnings.isEmpty)
-    let spec = readClusterFile(String(decoding: update.clusterFile, as: UTF8.self)).cluster
-    #expect(spec?.imported?.login == options)
-  }
-
-  @Test func adoptRefusesClusterThatChangedSinceTheImport() throws {
-    let old = try wanted()
-    let base = try imported().base()
-    introduceDrift()
-    let error = #expect(throws: ForgeError.self) {
-      try Simulation.run(on: cluster) { cluster in
-        var adopt = AdoptImported(
-          old.spec, keys: keys, genconf: old.genconf, context: cluster.context(of: old.spec))
-        adopt.base = base
-        return try await adopt.prepare().nodes
-      }.value
-    }
-    #expect(error?.summary == "has changed since the import" && error?.observed == Self.drift)
-  }
-
-  private func writeImport(to scratch: Scratch) throws -> ClusterSpec {
-    let files = ImportedFiles(config: scratch.file("dcosforge.yaml"))
-    _ = try files.write(try imported(), update: nil, earlier: nil)
-    return try #require(files.earlier()).spec
-  }
-
-  /// Replaces a file with a directory, which not even root can read as a file.
-  private func makeUnreadable(_ path: String) throws {
-    try FileManager.default.removeItem(atPath: path)
-    try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: false)
-  }
-
-  private func nodesToAdopt(readingFilesOf spec: ClusterSpec) throws -> [NodeName] {
-    try Simulation.run(on: cluster) { cluster in
-      try await AdoptImported(readingFilesOf: spec, keys: keys, context: cluster.context(of: spec))
-        .prepare().nodes
-    }.value
-  }
-
-  @Test(arguments: ["cluster.yaml", ".imported"])
-  func firstAdoptIsRefusedIfItCannotCompareTheClusterWithTheImport(file: String) throws {
-    let scratch = try Scratch()
-    let spec = try writeImport(to: scratch)
-    introduceDrift()
-    try makeUnreadable(scratch.file("genconf/\(file)"))
-    let error = #expect(throws: ForgeError.self) { try nodesToAdopt(readingFilesOf: spec) }
-    #expect(error?.category == .refused)
-    #expect(error?.observed.contains("genconf/\(file)") == true)
-    try FileManager.default.removeItem(atPath: scratch.file("genconf/.imported"))
-    #expect(try !nodesToAdopt(readingFilesOf: spec).isEmpty)
-  }
-
-  @Test func laterAdoptNeedsNoReadableGenconf() throws {
-    let scratch = try Scratch()
-    let spec = try writeImport(to: scratch)
-    try adopt(spec)
-    try makeUnreadable(scratch.file("genconf/cluster.yaml"))
-    #expect(try nodesToAdopt(readingFilesOf: spec).isEmpty)
-  }
-
-  @Test func secondImportIsRefusedIfItCannotTellTheOperatorsEditsFromTheFirstImport() throws {
-    let scratch = try Scratch()
-    _ = try writeImport(to: scratch)
-    try makeUnreadable(scratch.file("genconf/.imported"))
-    let files = ImportedFiles(config: scratch.file("dcosforge.yaml"))
-    let (found, earlier) = (try imported(), try #require(files.earlier()))
-    let error = #expect(throws: ForgeError.self) {
-      _ = try files.merging(found, into: earlier, options: OperatorLogin())
-    }
-    #expect(error?.category == .refused)
   }
 
   @Test func noTrialIsRunUnlessAMasterConfirmsTheAdoption() throws {

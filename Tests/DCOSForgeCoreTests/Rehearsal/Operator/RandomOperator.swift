@@ -15,7 +15,7 @@
 /// An operator who makes any ``Move`` on a simulated cluster, and has each command judged.
 struct RandomOperator {
   private var driver: SimulationDriver
-  private var open: [(incident: Incident, undo: @Sendable () -> Void)] = []
+  private(set) var open: [(incident: Incident, undo: @Sendable () -> Void)] = []
   private var edits: [Move.Edit] = []
   private var incidentCount = 0
   private var isHurrying = false
@@ -23,9 +23,9 @@ struct RandomOperator {
   /// The remedies that the last command printed, unless something has happened since.
   private var printed: [Remedy] = []
   /// The volumes that some command has listed by their app's name.
-  private var namedVolumes: Set<String> = []
+  private(set) var namedVolumes: Set<String> = []
   /// The volumes that some command has listed as erased, whether or not they are gone yet.
-  private var doomedVolumes: Set<String> = []
+  private(set) var doomedVolumes: Set<String> = []
   private let backups: OperatorBackups
   /// The apps that someone starts during the next command, each after a delay.
   private var appsToCome: [(agent: NodeName, delay: Duration)] = []
@@ -49,7 +49,7 @@ struct RandomOperator {
     backups = OperatorBackups(of: driver.cluster, rehearsal.spec)
   }
 
-  private var wanted: WantedCluster {
+  var wanted: WantedCluster {
     var wanted = driver.wanted
     for (incident, _) in open { incident.edit(&wanted) }
     for (index, edit) in edits.enumerated() {
@@ -210,113 +210,6 @@ struct RandomOperator {
       cluster.remove(.replicaLost(incident.node.name))
     }
     open.removeAll { $0.incident.isEdit || $0.incident.kind.losesReplica }
-  }
-
-  // MARK: checks
-
-  private func checkDestroyedVolumes() throws(Violation) {
-    let destroyed = cluster.read(\.marathon.destroyedVolumes)
-    guard let volume = destroyed.first(where: { !doomedVolumes.contains($0) }) else { return }
-    throw Violation("Marathon destroys a volume that no command has listed", volume)
-  }
-
-  private func checkRestoreIsReported() throws {
-    let masters = cluster.state.nodes.filter {
-      $0.isListening && $0.rebuild == nil && $0.files[RestoreRequest.archivePath] != nil
-    }
-    guard !masters.isEmpty, case let health = try status(), health.isHealthy else { return }
-    let text = StatusText(wanted.spec, health).closingLines.joined(separator: "\n")
-    if !text.contains("restore") { throw Violation("status hides an unfinished restore", text) }
-  }
-
-  private func checkMastersWentTogether(_ command: OperatorCommand, from old: [NodeName: Int])
-    throws(Violation)
-  {
-    let wanted = wanted
-    let masters = wanted.spec.nodes(.master).map(\.name).filter(command.nodes.contains)
-    guard command.isWipe,
-      Set(masters.map { wanted.keys.hosts[$0]?.generation == old[$0] }).count > 1
-    else { return }
-    throw Violation("a wipe takes hold of only some of its masters")
-  }
-
-  /// Whether something is wrong that no command of dcosforge puts right.
-  private var needsOperator: Bool {
-    let world = cluster.state
-    return open.contains { !$0.incident.kind.isTransient } || !world.faults.isEmpty
-      || world.nodes.contains { $0.isGone || $0.isFenced && $0.installedRole == .master }
-  }
-
-  private var hasForcedAwayTheMajority: Bool {
-    log.contains { $0.hasPrefix("dcosforge wipe") && $0.contains("--force") }
-      && cluster.state.nodes.count(where: \.hasMesosLog) * 2 <= wanted.spec.nodes(.master).count
-  }
-
-  private var isUpgradeDue: Bool {
-    func parameter(_ config: [UInt8]?) -> Substring? {
-      String(decoding: config ?? [], as: UTF8.self).firstMatch(of: #/d\d+\.example/#)?.0
-    }
-    let value = parameter(wanted.genconf.config)
-    return cluster.state.nodes.contains {
-      $0.installedRole != nil && parameter($0.genconf["config"]) != value
-    }
-  }
-
-  private func checkWaits(_ run: SimulationRun.CommandRun) throws(Violation) {
-    let errors = (run.report?.records.compactMap(\.failure) ?? []) + [run.error].compactMap(\.self)
-    let timeouts = errors.filter {
-      $0.category == .timeout && !$0.summary.hasPrefix("stopped waiting")
-    }
-    guard let timeout = timeouts.first, !needsOperator else {
-      return
-    }
-    throw Violation("waits for what nobody starts", "\(timeout)")
-  }
-
-  func status() throws -> ClusterHealth {
-    let wanted = wanted
-    return try Simulation.run(on: cluster) { cluster in
-      let context = ForgeContext(
-        hypervisors: cluster.hypervisors(of: wanted.spec), shell: cluster.shell,
-        clock: cluster.clock, buildSeed: SimulatedCluster.buildSeed, sink: { _ in })
-      return await Status(wanted.spec, keys: wanted.keys, context: context).read()
-    }.value
-  }
-
-  private func checkStatus() throws {
-    let world = cluster.state
-    let waiting = world.marathon.residents.values.filter { app in
-      let holders = world.machines.values.filter { $0.residentVolumes.contains(app.volume) }
-      let isReplaced = world.node(app.agent) != nil || wanted.spec.node(app.agent) == nil
-      return isReplaced && !holders.isEmpty && !holders.contains(where: \.exists)
-    }
-    guard !waiting.isEmpty, !open.contains(where: \.incident.kind.hidesDisks)
-    else { return }
-    let text = StatusText(wanted.spec, try status()).closingLines.dropLast().joined(separator: "\n")
-    for app in waiting.sorted(by: { $0.name < $1.name }) {
-      guard text.contains("kept") || text.contains("wipe") else {
-        let disks = world.pools.values.flatMap(\.volumes.keys).filter {
-          $0.hasPrefix("\(app.agent)-")
-        }
-        throw Violation("status hides a kept disk", "/\(app.name) among \(disks.sorted())\n\(text)")
-      }
-      if namedVolumes.contains(app.volume), !text.contains("/\(app.name)") {
-        throw Violation("status does not name the app on a kept disk", "/\(app.name)\n\(text)")
-      }
-    }
-  }
-
-  private func checkDrainsAreReported() throws {
-    let ensemble = cluster.state.ensemble
-    let drained = wanted.spec.nodes.filter {
-      ensemble.drained.contains($0.address) && ensemble.registered.contains($0.address)
-    }
-    guard !drained.isEmpty, case let health = try status(), health.isHealthy else { return }
-    let wipes = health.unfinishedWipes.filter { !$0.observed.hasPrefix("it is reinstalled") }
-    let told = (wipes + health.notes.filter { $0.observed.contains("drained") }).map(\.subject)
-    if let agent = drained.first(where: { !told.contains("\($0.name)") }) {
-      throw Violation("status hides a drained agent", "\(agent.name)")
-    }
   }
 
   // MARK: advice
