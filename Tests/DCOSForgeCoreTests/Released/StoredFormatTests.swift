@@ -299,6 +299,12 @@ private struct StoredCluster: Sendable {
     #expect(stored.volumes == [] && stored.cluster.state.domainRecords(on: "") == [])
   }
 
+  @Test(arguments: Release.sinceFormat3)
+  func backupFromAnEarlierReleaseIsReadWithAllItsDatabases(_ release: Release) async throws {
+    let archive = try await BackupArchive.read(release.url("backup.tar.gz").path)
+    #expect(archive.stores == [.zooKeeper, .users, .etcd])
+  }
+
   @Test(arguments: Release.withOverlayLog)
   func overlayNetworkLogIsFoundInABackupFromAnEarlierRelease(_ release: Release) async throws {
     #expect(try await BackupArchive.read(release.url("backup.tar.gz").path).hasOverlay)

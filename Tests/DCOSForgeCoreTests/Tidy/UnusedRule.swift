@@ -8,11 +8,7 @@ enum UnusedRule {
     "unownedExecutor": "the concurrency runtime", "validate": "ArgumentParser",
     "defaultCompletionKind": "ArgumentParser", "defaultValueDescription": "ArgumentParser",
     "color": "ArgumentParser, which accepts the flag", "noColor": "Console, before parsing",
-    "obsoleteVerbose": obsolete, "obsoleteLock": obsolete, "obsoleteOutput": obsolete,
-    "lockTimeout": obsolete,
   ]
-
-  private static let obsolete = "ArgumentParser, which accepts a released option"
 
   /// The names that only tests use, each with the reason why it is declared in `Sources`.
   static let usedByTests = [

@@ -21,33 +21,19 @@ import Testing
 @testable import ForgeWorld
 
 /// The writer of the files in `Released/Recorded/`, against which later versions are tested.
-/// `DCOSFORGE_RECORD_RELEASE=COMMIT` records this checkout as a new release. The value
-/// `COMMIT=EXECUTABLE` records only the interface of an earlier release's executable, which is
-/// needed after a command line is added to `ReleasedInterfaceTests`.
+/// `DCOSFORGE_RECORD_RELEASE=COMMIT` records this checkout as a new release.
 @Suite(.limited(.io)) struct ReleaseRecorder {
-  private static let request =
-    ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"]?
-    .split(separator: "=", maxSplits: 1).map(String.init) ?? []
+  private static let commit = ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"]
 
   @Test(
-    .enabled(if: !request.isEmpty, "needs DCOSFORGE_RECORD_RELEASE"),
+    .enabled(if: commit != nil, "needs DCOSFORGE_RECORD_RELEASE"),
     .needs(.isolatedState, .curl, .ssh, .xorriso))
-  func recordStoredStateOutputAndInterfaceOfRelease() async throws {
-    let release = Release(description: Self.request[0])
-    let executable = Self.request.dropFirst().first
-    if executable == nil { try await recordFormats(release) }
-    let facts = try await ReleasedInterfaceTests.facts(of: executable ?? Executable.path)
-    try #require(facts.contains("command up"))
-    let all = try Release.interface().union(facts).sorted()
-    try Data((all.joined(separator: "\n") + "\n").utf8).write(to: Release.interfaceFile)
-  }
-
-  private func recordFormats(_ release: Release) async throws {
+  func recordStoredStateOfRelease() async throws {
+    let release = Release(description: try #require(Self.commit))
     let files = FileManager.default
     let previous = try #require(Release.all.last)
     // Creating the directory fails if the release has already been recorded.
     try files.createDirectory(at: release.url(""), withIntermediateDirectories: false)
-    try files.createDirectory(at: release.url("output"), withIntermediateDirectories: false)
     for name in ["dcosforge.yaml", "config.yaml"] {
       try files.copyItem(at: previous.url(name), to: release.url(name))
     }
@@ -56,11 +42,6 @@ import Testing
     let backup = release.url("backup.tar.gz").path
     try master.node.write("var/lib/dcos/mesos/master/overlay_replicated_log/1.log", "subnets")
     try files.copyItem(atPath: try await master.archive(), toPath: backup)
-    var archive = try await BackupArchive.read(backup)
-    archive.path = "backup.tar.gz"
-    for (command, record) in try ReleasedOutput.records(archive) {
-      try write(record, to: release.url("output/\(command).json"))
-    }
   }
 
   /// Runs `up` in the simulation, writes the run's journal, and returns the resulting state.

@@ -27,7 +27,6 @@ struct CpCommand: AsyncParsableCommand {
   @OptionGroup var session: SessionOptions
 
   @OptionGroup var selection: NodeSelection
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Flag(name: .shortAndLong, help: "Copy directories recursively.")
   var recursive = false

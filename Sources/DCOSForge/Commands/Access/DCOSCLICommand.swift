@@ -19,9 +19,6 @@ struct DCOSCLICommand: AsyncParsableCommand {
 
   @OptionGroup var cluster: ClusterLocationOptions
   @OptionGroup var color: ColorOptions
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
-  @OptionGroup var obsoleteOutput: Obsolete.Output
   @OptionGroup var tunnel: TunnelOptions
 
   @Argument(

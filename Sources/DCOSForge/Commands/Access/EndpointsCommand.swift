@@ -18,8 +18,6 @@ struct EndpointsCommand: AsyncParsableCommand {
 
   @OptionGroup var cluster: ClusterLocationOptions
   @OptionGroup var output: OutputOptions
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Flag(help: "List the URLs without checking them.")
   var noCheck = false

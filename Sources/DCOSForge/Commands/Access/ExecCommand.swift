@@ -37,8 +37,6 @@ struct ExecCommand: AsyncParsableCommand {
   var node: String?
 
   @OptionGroup var selection: NodeSelection
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Flag(name: [.customShort("i"), .long], help: "Pass standard input to the command on each node.")
   var stdin = false

@@ -42,9 +42,6 @@ struct SSHCommand: AsyncParsableCommand {
   var node: String?
 
   @OptionGroup var selection: NodeSelection
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
-  @OptionGroup var obsoleteOutput: Obsolete.Output
 
   @Argument(parsing: .postTerminator, help: "The command to run, after --.")
   var command: [String] = []

@@ -16,7 +16,6 @@ struct ConfigShowCommand: ParsableCommand {
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var secrets: SecretOptions
   @OptionGroup var output: OutputOptions
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
 
   func run() throws {
     let reading = try cluster.read().reading

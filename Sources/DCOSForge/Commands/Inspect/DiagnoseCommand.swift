@@ -27,8 +27,6 @@ struct DiagnoseCommand: AsyncParsableCommand {
   @OptionGroup var session: SessionOptions
   @OptionGroup var reading: HealthOptions
   @OptionGroup var agents: AgentSelection
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func run() async throws {
     let session = try self.session.open().limited(to: reading.nodeTimeout?.duration)

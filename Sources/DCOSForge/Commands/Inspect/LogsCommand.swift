@@ -31,8 +31,6 @@ struct LogsCommand: AsyncParsableCommand {
   var names: [String] = []
 
   @OptionGroup var selection: NodeSelection
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Option(
     name: .customLong("component"),

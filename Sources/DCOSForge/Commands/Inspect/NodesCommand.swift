@@ -17,8 +17,6 @@ struct NodesCommand: AsyncParsableCommand {
       """)
 
   @OptionGroup var session: SessionOptions
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func run() async throws {
     let session = try self.session.open()

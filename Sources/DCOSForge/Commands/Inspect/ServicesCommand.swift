@@ -17,8 +17,6 @@ struct ServicesCommand: AsyncParsableCommand {
       """)
 
   @OptionGroup var session: SessionOptions
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Flag(help: "Print information about Marathon, like dcos marathon about.")
   var marathon = false

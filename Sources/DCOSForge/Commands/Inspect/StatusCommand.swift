@@ -50,7 +50,6 @@ struct StatusCommand: AsyncParsableCommand {
   var watch: String?
 
   @OptionGroup var color: ColorOptions
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func validate() throws {
     _ = try watchInterval()

@@ -27,8 +27,6 @@ struct WaitCommand: AsyncParsableCommand {
   var names: [String] = []
 
   @OptionGroup var selection: NodeSelection
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Option(
     name: .customLong("for"),

@@ -22,7 +22,6 @@ struct DestroyCommand: AsyncParsableCommand {
   @OptionGroup var lock: LockOptions
   @OptionGroup var dryRun: DryRun
   @OptionGroup var confirmation: Confirmation
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
 
   @Flag(help: "Keep the pool, the base image and the prepared layers, to speed up the next up.")
   var keepImage = false

@@ -22,8 +22,6 @@ struct PlanCommand: AsyncParsableCommand {
   @OptionGroup var risk: RiskOptions
 
   @OptionGroup var extent: ExtentOptions
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
-  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func run() async throws {
     try await Self.show(session.open(), layers, risk, extent, as: session.output)

@@ -32,7 +32,6 @@ struct RehearseCommand: AsyncParsableCommand {
 
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var output: OutputOptions
-  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
 
   @Option(help: ArgumentHelp("Random seed for the simulation.", valueName: "number"))
   var seed: UInt64?

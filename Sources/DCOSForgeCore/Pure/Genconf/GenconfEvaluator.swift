@@ -65,11 +65,6 @@ package struct GenconfEvaluator: Sendable {
       values: values,
       reported: Set(evaluation.reportedParameters), contents: files, cluster: cluster,
       causes: causes, isSSH: isSSH)
-    // Silencing `unused-parameter` or `unknown-parameter` also silences `ssh-installer`, for
-    // compatibility with dcosforge builds such as 96dbb5d, which use those IDs for the parameters
-    // of DC/OS's SSH installer.
-    let aliases = ["unused-parameter", "unknown-parameter"].contains(where: silenced.contains)
-    let silenced = silenced.union(aliases ? ["ssh-installer"] : [])
     evaluation.findings += review.findings().filter { !silenced.contains($0.id) }
     return evaluation
   }

@@ -9,7 +9,7 @@ import Testing
 @testable import ForgeState
 @testable import ForgeTestBasics
 
-/// A published commit whose state and output are recorded under `Released/Recorded/`.
+/// A published commit whose stored state is recorded under `Released/Recorded/`.
 struct Release: CustomStringConvertible, Sendable {
   static let all = [
     "96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516", "a1ae0ba", "2680083",
@@ -23,8 +23,6 @@ struct Release: CustomStringConvertible, Sendable {
   /// the end-to-end scenario `previous-release` covers the newest.
   static let importing = [all[2]]
 
-  /// The list of every release's public interface, one element per line. Lines are never removed.
-  static let interfaceFile = recorded.appending(path: "interface.txt")
   private static let recorded = URL(filePath: ProjectTree.tests + "/Released/Recorded")
 
   /// The contents of `stored.json`: what `up` left in the state directory, hypervisor and a node.
@@ -51,11 +49,6 @@ struct Release: CustomStringConvertible, Sendable {
   }
 
   let description: String
-
-  static func interface() throws -> Set<String> {
-    let text = try String(contentsOf: interfaceFile, encoding: .utf8)
-    return Set(text.split(separator: "\n").map(String.init))
-  }
 
   func url(_ name: String) -> URL { Self.recorded.appending(path: "\(description)/\(name)") }
 

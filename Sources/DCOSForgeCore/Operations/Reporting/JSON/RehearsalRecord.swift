@@ -127,8 +127,6 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package struct Broken: Codable, Sendable {
     package var seed: UInt64
     package var invariant: String
-    /// A copy of `invariant`, for programs that read the older field name (commit 96dbb5d).
-    package var law: String
     /// The command line that reproduces the simulation run.
     package var `repeat`: String
   }
@@ -136,8 +134,6 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package var schema = 1
   package var cluster: String
   package var simulationRuns: Int
-  /// A copy of `simulationRuns`, for programs that read the older field name (commit 96dbb5d).
-  package var lives: Int
   /// The number of simulation runs in which every invariant held.
   package var well: Int
   /// The number of dcosforge invocations in all simulation runs.
@@ -150,14 +146,13 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package var broken: [Broken]
 
   enum CodingKeys: String, CodingKey {
-    case schema, cluster, simulationRuns, lives, well, runs, checks, broken
+    case schema, cluster, simulationRuns, well, runs, checks, broken
     case healthyAfterMilliseconds = "healthy_after_ms"
   }
 
   package init(_ summary: SeedSummary, command: (UInt64) -> String) {
     cluster = summary.cluster
     simulationRuns = summary.entries.count
-    lives = simulationRuns
     well = summary.passedCount
     runs = summary.entries.reduce(0) { $0 + $1.runs }
     checks = summary.entries.reduce(0) { $0 + $1.checks }
@@ -170,7 +165,7 @@ package struct SeedSummaryRecord: Codable, Sendable {
     }
     broken = summary.entries.compactMap { entry in
       entry.violation.map {
-        Broken(seed: entry.seed, invariant: $0, law: $0, repeat: command(entry.seed))
+        Broken(seed: entry.seed, invariant: $0, repeat: command(entry.seed))
       }
     }
   }
