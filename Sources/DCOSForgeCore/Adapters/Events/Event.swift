@@ -203,12 +203,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
     }
   }
 
-  package var json: String {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-    let data = try? encoder.encode(self)
-    return data.map { String(decoding: $0, as: UTF8.self) } ?? "{}"
-  }
+  package var json: String { (try? lineJSON()) ?? "{}" }
 
   package static func iso(_ milliseconds: Int64) -> String {
     let style = Date.ISO8601FormatStyle(includingFractionalSeconds: true)

@@ -17,7 +17,7 @@ extension Redaction {
   private static func forms(ofKeyIn file: String) -> [String] {
     guard let pair = try? KeyPair(privateKeyFile: file) else { return [] }
     let seed = pair.privateKey.seed
-    let hexadecimal = seed.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+    let hexadecimal = seed.hexadecimal
     // The base64 encoding depends on the key's offset modulo 3. Omit the characters that also
     // depend on neighboring bytes.
     let inBase64 = (0..<3).map { shift in

@@ -1,3 +1,5 @@
+import ForgeSupport
+
 /// A reader of the SSH data types of RFC 4251 section 5, which returns nil past the end.
 package struct WireReader {
   private let bytes: ArraySlice<UInt8>
@@ -18,9 +20,7 @@ package struct WireReader {
     return bytes[position..<position + count]
   }
 
-  package mutating func uint32() -> UInt32? {
-    take(4)?.reduce(0) { $0 << 8 | UInt32($1) }
-  }
+  package mutating func uint32() -> UInt32? { take(4).map { UInt32($0.bigEndianNumber) } }
 
   mutating func string() -> ArraySlice<UInt8>? {
     guard let count = uint32() else { return nil }

@@ -1,6 +1,7 @@
 import CSSH2
 import ForgeModel
 import ForgeNodeProtocol
+import ForgeSupport
 
 /// The command lines for a node's login shell, which must be POSIX-compatible.
 package enum RemoteCommand {
@@ -78,12 +79,7 @@ package enum RemoteCommand {
   }
 
   /// Returns 128 random bits in hexadecimal.
-  static func nonce() -> String {
-    (0..<4).map { _ in
-      let digits = String(UInt32.random(in: .min ... .max), radix: 16)
-      return String(repeating: "0", count: 8 - digits.count) + digits
-    }.joined()
-  }
+  static func nonce() -> String { (0..<16).map { _ in UInt8.random(in: 0...255) }.hexadecimal }
 
   private static let signals: [Int32: String] = [
     1: "HUP", 2: "INT", 3: "QUIT", 4: "ILL", 5: "TRAP", 6: "ABRT", 7: "BUS", 8: "FPE", 9: "KILL",

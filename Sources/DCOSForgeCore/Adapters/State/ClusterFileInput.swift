@@ -1,4 +1,5 @@
 package import ForgeConfiguration
+import ForgeKeys
 package import ForgeModel
 import ForgeSupport
 internal import FoundationEssentials
@@ -78,18 +79,9 @@ package struct ClusterFileInput: Sendable {
   private static func read(_ descriptor: FileDescriptor, name: String) throws(ForgeError) -> [UInt8]
   {
     let limit = YAMLReader.Limits().bytes + 1
-    var bytes: [UInt8] = []
-    do {
-      while bytes.count < limit {
-        let wanted = min(65536, limit - bytes.count)
-        let chunk = try unsafe [UInt8](unsafeUninitializedCapacity: wanted) { buffer, count in
-          count = try unsafe descriptor.read(into: UnsafeMutableRawBufferPointer(buffer))
-        }
-        guard !chunk.isEmpty else { break }
-        bytes += chunk
-      }
-    } catch { throw unreadable(name, error) }
-    return bytes
+    do { return Array(try descriptor.bytes(limit: limit).prefix(limit)) } catch {
+      throw unreadable(name, error)
+    }
   }
 
   private static func unreadable(_ name: String, _ error: any Error) -> ForgeError {

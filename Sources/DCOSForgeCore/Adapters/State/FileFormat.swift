@@ -1,5 +1,6 @@
 import ForgeDCOS
 import ForgeModel
+import ForgeSupport
 
 /// A large input file that a run uploads to the hypervisor or to the bootstrap node.
 package enum Artifact: Sendable {
@@ -131,8 +132,7 @@ enum FileFormat: String, CaseIterable {
   /// Returns a qcow2 image's virtual size, or nil if the header is short or the size impossible.
   static func virtualSize(ofImage head: [UInt8]) -> ByteCount? {
     guard head.count > 31 else { return nil }
-    let size = head[24..<32].reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
-    return Int64(exactly: size).map(ByteCount.init(bytes:))
+    return Int64(exactly: head[24..<32].bigEndianNumber).map(ByteCount.init(bytes:))
   }
 
   /// A shell command that unpacks this format, regardless of the file's extension.

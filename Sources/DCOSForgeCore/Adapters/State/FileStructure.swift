@@ -1,6 +1,7 @@
 import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
+import ForgeSupport
 internal import SystemPackage
 
 /// A file's own headers and tables, which reveal damage without a checksum. An unknown or
@@ -65,10 +66,6 @@ struct FileStructure {
     count > 0 && (offset > size || count > size - offset)
   }
 
-  private func bigEndian(_ bytes: some Sequence<UInt8>) -> UInt64 {
-    bytes.reduce(0) { $0 << 8 | UInt64($1) }
-  }
-
   // MARK: qcow2, by QEMU's docs/interop/qcow2.txt
 
   private static let offsetMask: UInt64 = 0x00FF_FFFF_FFFF_FE00
@@ -78,15 +75,15 @@ struct FileStructure {
 
   private var imageDamage: Damage? {
     guard head.count >= 104 else { return .truncated }
-    if bigEndian(head[32..<36]) != 0 { return .encrypted }
+    if head[32..<36].bigEndianNumber != 0 { return .encrypted }
     if isImageTruncated { return .truncated }
     return features & 2 != 0 ? .corrupt : nil
   }
 
   /// The image's first sector, or nil if it is not stored in a way that is known here.
   var bootSector: BootSector? {
-    guard head.count >= 105, case let bits = bigEndian(head[20..<24]), (9...21).contains(bits),
-      let top = table(8, at: bigEndian(head[40..<48])).first, top & Self.offsetMask != 0,
+    guard head.count >= 105, case let bits = head[20..<24].bigEndianNumber, (9...21).contains(bits),
+      let top = table(8, at: head[40..<48].bigEndianNumber).first, top & Self.offsetMask != 0,
       let entry = table(8, at: top & Self.offsetMask).first
     else { return nil }
     guard entry & (1 << 62) != 0 else {
@@ -99,13 +96,13 @@ struct FileStructure {
   }
 
   private var isImageTruncated: Bool {
-    let bits = bigEndian(head[20..<24])
+    let bits = head[20..<24].bigEndianNumber
     guard (9...21).contains(bits) else { return false }
-    let top = bigEndian(head[40..<48])
-    let length = bigEndian(head[36..<40]) * 8
-    let refcounts = bigEndian(head[48..<56])
+    let top = head[40..<48].bigEndianNumber
+    let length = head[36..<40].bigEndianNumber * 8
+    let refcounts = head[48..<56].bigEndianNumber
     if lacks(length, at: top) || refcounts >= size { return true }
-    let blocks = table(bigEndian(head[56..<60]) << bits, at: refcounts)
+    let blocks = table(head[56..<60].bigEndianNumber << bits, at: refcounts)
     if blocks.contains(where: { $0 & Self.offsetMask >= size }) { return true }
     // Deduplicate the L2 tables by cluster, so that the total read never exceeds the file's size.
     let tables = Set(table(length, at: top).map { (($0 & Self.offsetMask) >> bits) << bits })
@@ -208,6 +205,6 @@ struct FileStructure {
     guard isKernel, head[0x206] >= 4 else { return false }
     let setup = (UInt64(head[0x1F1]) + 1) * 512
     // The header gives the kernel's size in units of 16 bytes, rounded up.
-    return setup + bigEndian(head[0x1F4..<0x1F8].reversed()) * 16 > size + 15
+    return setup + head[0x1F4..<0x1F8].reversed().bigEndianNumber * 16 > size + 15
   }
 }

@@ -88,7 +88,7 @@ struct StepContext: Sendable {
   func upload(
     _ file: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec
   ) async throws(ForgeError) -> Bool {
-    let name = path.split(separator: "/").last.map(String.init) ?? path
+    let name = path.fileName
     return try await connections.upload(
       file, to: path, mode: mode, on: node, timeout: limits.transfer,
       progress: transferProgress(of: file.content.count, name: name))

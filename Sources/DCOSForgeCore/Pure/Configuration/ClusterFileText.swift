@@ -1,5 +1,4 @@
 package import ForgeSupport
-import FoundationEssentials
 
 /// A cluster file as YAML text, for `init` and `config show`.
 package enum ClusterFileText {
@@ -96,10 +95,5 @@ package enum ClusterFileText {
   }
 
   /// Quotes a string as JSON, which is always a valid double-quoted YAML scalar.
-  private static func quoted(_ text: String) -> String {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = .withoutEscapingSlashes
-    guard let data = try? encoder.encode(text) else { return "\"\"" }
-    return String(decoding: data, as: UTF8.self)
-  }
+  private static func quoted(_ text: String) -> String { (try? text.lineJSON()) ?? "\"\"" }
 }

@@ -47,10 +47,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
 
     var texts: [String] { range.map(text(of:)) }
 
-    func text(of number: Int) -> String {
-      let digits = String(number)
-      return String(repeating: "0", count: max(0, width - digits.utf8.count)) + digits
-    }
+    func text(of number: Int) -> String { number.zeroPadded(to: width) }
   }
 
   package let description: String

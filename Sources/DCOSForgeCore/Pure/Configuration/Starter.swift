@@ -136,8 +136,7 @@ package struct Starter: Sendable {
   private static func names(_ stem: String, _ count: Int, digits: Int) -> String {
     let width = String(count).count
     let head = stem + String(repeating: "0", count: max(0, digits - width))
-    return count == 1
-      ? head + "1" : "\(head)[\(String(repeating: "0", count: width - 1))1-\(count)]"
+    return count == 1 ? head + "1" : "\(head)[\(1.zeroPadded(to: width))-\(count)]"
   }
 
   private static func read<Value>(

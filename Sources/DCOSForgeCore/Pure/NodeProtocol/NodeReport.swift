@@ -84,12 +84,10 @@ package struct NodeReport: Sendable {
   }
 
   package static func line(_ kind: String, _ record: some Encodable) -> String {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-    guard let data = try? encoder.encode(record) else { return "" }
+    guard let json = try? record.lineJSON() else { return "" }
     // The `record` field is prepended by hand, because it must come first and sorting the keys
     // would not put it there.
-    return #"{"record":"\#(kind)","# + String(decoding: data.dropFirst(), as: UTF8.self) + "\n"
+    return #"{"record":"\#(kind)","# + json.dropFirst() + "\n"
   }
 
   package static let end = "{\"record\":\"end\"}\n"

@@ -157,7 +157,7 @@ package final class ClusterIdentity: Sendable {
     bytes.removeLast(16)
     bytes[6] = bytes[6] & 0x0F | 0x80
     bytes[8] = bytes[8] & 0x3F | 0x80
-    var text = Array(SHA256Sum.hexadecimal(bytes).utf8)
+    var text = Array(bytes.hexadecimal.utf8)
     for place in [20, 16, 12, 8] { text.insert(UInt8(ascii: "-"), at: place) }
     return String(decoding: text, as: UTF8.self)
   }

@@ -41,8 +41,7 @@ package enum SavedText {
   }
 
   private static func code(of scalar: Unicode.Scalar) -> String {
-    let digits = String(scalar.value, radix: 16, uppercase: true)
-    return "U+" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits
+    "U+" + scalar.value.zeroPadded(to: 4, radix: 16).uppercased()
   }
 }
 

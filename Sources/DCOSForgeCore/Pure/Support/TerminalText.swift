@@ -100,10 +100,7 @@ extension String {
         text.unicodeScalars.append(scalar)
         continue
       }
-      for unit in scalar.utf16 {
-        let digits = String(unit, radix: 16)
-        text += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-      }
+      for unit in scalar.utf16 { text += "\\u" + unit.zeroPadded(to: 4, radix: 16) }
     }
     return text
   }

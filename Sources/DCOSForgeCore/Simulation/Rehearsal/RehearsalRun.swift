@@ -58,9 +58,7 @@ final class RunRecorder: Sendable {
   }
 
   private static func leaseUUID(_ number: Int) -> String {
-    let digits = String(number)
-    return "1ea5e000-0000-4000-8000-"
-      + String(repeating: "0", count: max(0, 12 - digits.utf8.count)) + digits
+    "1ea5e000-0000-4000-8000-" + number.zeroPadded(to: 12)
   }
 
   /// Runs `body` with the lease on each hypervisor. All commands of a scenario count as using the

@@ -133,7 +133,7 @@ package struct FindingReport: Encodable, Sendable {
       let isPlain =
         character.isASCII
         && (character.isLetter || character.isNumber || "-._~/".contains(character))
-      return isPlain ? String(character) : "%" + SHA256Sum.hexadecimal([byte]).uppercased()
+      return isPlain ? String(character) : "%" + [byte].hexadecimal.uppercased()
     }
     return (path.hasPrefix("/") ? "file://" : "") + text.joined()
   }

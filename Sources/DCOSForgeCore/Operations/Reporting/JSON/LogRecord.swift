@@ -1,5 +1,6 @@
 import ForgeModel
 package import ForgeNodeProtocol
+import ForgeSupport
 internal import FoundationEssentials
 
 /// One line of `logs --output json`.
@@ -36,19 +37,11 @@ package struct LogRecord: Codable, Hashable, Sendable {
     message = entry.message
   }
 
-  package var json: String {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-    let data = try? encoder.encode(self)
-    return data.map { String(decoding: $0, as: UTF8.self) } ?? "{}"
-  }
+  package var json: String { (try? lineJSON()) ?? "{}" }
 
   static func iso(_ microseconds: Int64) -> String {
     let (seconds, micro) = microseconds.quotientAndRemainder(dividingBy: 1_000_000)
-    let rest = String(micro)
     let date = Date(timeIntervalSince1970: Double(seconds))
-    let text = date.formatted(Date.ISO8601FormatStyle())
-    return text.dropLast() + "." + String(repeating: "0", count: max(0, 6 - rest.count)) + rest
-      + "Z"
+    return date.formatted(Date.ISO8601FormatStyle()).dropLast() + ".\(micro.zeroPadded(to: 6))Z"
   }
 }

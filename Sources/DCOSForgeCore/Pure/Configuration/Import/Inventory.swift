@@ -224,10 +224,7 @@ struct InventoryReader {
       first <= last, width == 1 || width == bounds[1].count
     else { return nil }
     let end = min(Int(last), Int(first) + NodeSet.maximumCount * Int(step))
-    return stride(from: Int(first), through: end, by: Int(step)).map { number -> String in
-      let digits = String(number)
-      return String(repeating: "0", count: max(0, width - digits.count)) + digits
-    }
+    return stride(from: Int(first), through: end, by: Int(step)).map { $0.zeroPadded(to: width) }
   }
 
   private func tooManyHostsError(line: Int) -> ForgeError {

@@ -1,3 +1,5 @@
+import ForgeSupport
+
 /// JSON as Python's `json` module has it, with integers of any size, `NaN` and repeated keys.
 package struct PythonJSON {
   enum ParseError: Error {
@@ -224,10 +226,7 @@ extension PythonJSON {
       case "\u{C}": result += "\\f"
       case " "..."~": result.unicodeScalars.append(scalar)
       default:
-        for unit in String(scalar).utf16 {
-          let digits = String(unit, radix: 16)
-          result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-        }
+        for unit in scalar.utf16 { result += "\\u" + unit.zeroPadded(to: 4, radix: 16) }
       }
     }
     return result + "\""

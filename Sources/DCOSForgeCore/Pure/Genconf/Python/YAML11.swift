@@ -1,3 +1,5 @@
+import ForgeSupport
+
 /// YAML 1.1 scalars, as the resolver and safe constructor of PyYAML 3.12 and 5.3.1 read them.
 enum YAML11 {
   /// Returns the short tag, such as `int` or `str`, that PyYAML infers for a plain scalar.
@@ -291,9 +293,6 @@ private struct BigNumber: CustomStringConvertible {
 
   var description: String {
     guard let last = groups.last else { return "0" }
-    return groups.dropLast().reversed().reduce(String(last)) { text, group in
-      let digits = String(group)
-      return text + String(repeating: "0", count: 9 - digits.count) + digits
-    }
+    return groups.dropLast().reversed().reduce(String(last)) { $0 + $1.zeroPadded(to: 9) }
   }
 }

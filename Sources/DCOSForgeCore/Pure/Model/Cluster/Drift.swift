@@ -1,19 +1,14 @@
+import ForgeSupport
+
 package struct Drift: Codable, Hashable, Sendable, CustomStringConvertible {
   package var nodes: [String]
   /// The recorded and the active values, such as `dns_search: a.de → b.de`.
   package var changes: [String]
 
   package static func grouping(_ changes: [(node: NodeName, changes: [String])]) -> [Drift] {
-    var places: [[String]: Int] = [:]
-    var all: [Drift] = []
-    for (node, own) in changes where !own.isEmpty {
-      if places[own] == nil {
-        places[own] = all.count
-        all.append(Drift(nodes: [], changes: own))
-      }
-      all[places[own, default: 0]].nodes.append(node.description)
+    changes.filter { !$0.changes.isEmpty }.gathered(by: \.changes).map { same in
+      Drift(nodes: same.map(\.node.description), changes: same[0].changes)
     }
-    return all
   }
 
   package var description: String { "\(nodes.brief): \(changes.joined(separator: "; "))" }

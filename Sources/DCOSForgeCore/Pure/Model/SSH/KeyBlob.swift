@@ -1,3 +1,4 @@
+import ForgeSupport
 internal import FoundationEssentials
 
 /// A public key in SSH's wire format. See RFC 4253 section 6.6, RFC 5656 section 3.1, RFC 8709
@@ -10,7 +11,7 @@ package struct KeyBlob {
     guard var rest = Data(base64Encoded: base64).map({ [UInt8]($0)[...] }) else { return nil }
     var fields: [ArraySlice<UInt8>] = []
     while rest.count >= 4 {
-      let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
+      let length = Int(rest.prefix(4).bigEndianNumber)
       guard length <= rest.count - 4 else { return nil }
       fields.append(rest.dropFirst(4).prefix(length))
       rest = rest.dropFirst(4 + length)

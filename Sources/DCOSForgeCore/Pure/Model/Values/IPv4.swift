@@ -1,3 +1,5 @@
+import ForgeSupport
+
 package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConvertible {
   /// The value in host byte order, so that 10.1.1.8 is `0x0A01_0108`.
   package let rawValue: UInt32
@@ -104,9 +106,7 @@ package struct MACAddress: Hashable, Sendable, CustomStringConvertible {
   package var isUnicast: Bool { rawValue >> 40 & 1 == 0 && rawValue != 0 }
 
   package var description: String {
-    stride(from: 40, through: 0, by: -8).map {
-      let octet = String(rawValue >> UInt64($0) & 0xFF, radix: 16)
-      return octet.count == 1 ? "0" + octet : octet
-    }.joined(separator: ":")
+    stride(from: 40, through: 0, by: -8)
+      .map { (rawValue >> $0 & 0xFF).zeroPadded(to: 2, radix: 16) }.joined(separator: ":")
   }
 }

@@ -85,23 +85,11 @@ package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
     self.description = text.lowercased()
   }
 
-  package init(_ hash: borrowing SHA256) { self.description = Self.hexadecimal(hash.digest) }
+  package init(_ hash: borrowing SHA256) { self.description = hash.digest.hexadecimal }
 
   package init(hashing bytes: [UInt8]) {
-    self.description = Self.hexadecimal(SHA256.digest(of: bytes))
+    self.description = SHA256.digest(of: bytes).hexadecimal
   }
-
-  package static func hexadecimal(_ bytes: [UInt8]) -> String {
-    var text: [UInt8] = []
-    text.reserveCapacity(2 * bytes.count)
-    for byte in bytes {
-      text.append(digits[Int(byte >> 4)])
-      text.append(digits[Int(byte & 15)])
-    }
-    return String(decoding: text, as: UTF8.self)
-  }
-
-  private static let digits = Array("0123456789abcdef".utf8)
 }
 
 extension ByteCount {

@@ -1,5 +1,6 @@
 import ForgeDCOS
 package import ForgeModel
+import ForgeSupport
 
 extension NodeScript {
   /// Runs ip-detect up to three times, for at most 10 s each, until a run is fast enough for DC/OS.
@@ -38,8 +39,7 @@ package struct DetectIPReport: Hashable, Sendable {
       self.status = status
       self.milliseconds = milliseconds
       self.stderr = stderr
-      self.stdout = stdout.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }
-        .joined()
+      self.stdout = stdout.hexadecimal
     }
 
     package var output: [UInt8] {

@@ -94,7 +94,7 @@ extension InvariantState {
   /// Returns a violation if a run limited to some nodes changes an object that is not theirs.
   func checkChangeAllowed(_ object: String) -> String? {
     guard let changing else { return nil }
-    let name = object.split(separator: "/").last.map(String.init) ?? object
+    let name = object.fileName
     // A run that may change a node may also build a prepared layer for that node's VM.
     if !changing.isEmpty, PreparedLayer.owns(name) { return nil }
     if !changing.isEmpty, name == identity.probeVolume { return nil }

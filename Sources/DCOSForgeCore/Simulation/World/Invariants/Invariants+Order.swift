@@ -129,7 +129,7 @@ extension InvariantState {
   /// Returns a violation if an operation breaks a verified quorum while some masters are meant to
   /// stay, or removes storage that a VM still uses.
   func quorum(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
-    let name = object.split(separator: "/").last.map(String.init) ?? object
+    let name = object.fileName
     switch verb {
     case "destroy-domain", "undefine-domain":
       guard let node = nodesByDomain[name], node.role == .master, !isForced else { return nil }

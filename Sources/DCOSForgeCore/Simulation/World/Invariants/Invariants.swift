@@ -244,7 +244,7 @@ package struct InvariantState: Sendable {
 
   /// Returns the node in a domain's or volume's name, or nil for a shared object.
   func node(of object: String) -> NodeName? {
-    let name = object.split(separator: "/").last.map(String.init) ?? object
+    let name = object.fileName
     return nodesByDomain[name]?.name ?? identity.owner(of: name)
   }
 

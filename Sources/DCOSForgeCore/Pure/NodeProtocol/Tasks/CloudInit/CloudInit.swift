@@ -1,5 +1,5 @@
 package import ForgeModel
-import FoundationEssentials
+import ForgeSupport
 
 /// The files of a NoCloud seed image, from which cloud-init configures a node at its first boot.
 /// They are written as JSON, which is valid YAML, so nothing is quoted by hand. They use only
@@ -52,10 +52,8 @@ package struct CloudInit: Sendable {
   }
 
   private static func json(_ value: some Encodable) throws(ForgeError) -> String {
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
     do {
-      return String(decoding: try encoder.encode(value), as: UTF8.self) + "\n"
+      return try value.prettyJSON() + "\n"
     } catch {
       throw ForgeError(
         .internalFault, "cannot write a cloud-init seed", observed: "\(error)",

@@ -195,8 +195,7 @@ package struct LogReport: Sendable {
       let date = try? style.parse(parts.count == 2 ? "\(parts[0])Z" : stamp)
     else { return nil }
     let fraction = parts.count == 2 ? parts[1].dropLast().prefix(6) : ""
-    let padded = fraction + String(repeating: "0", count: 6 - fraction.count)
-    guard let micro = UInt32(padded),
+    guard let micro = UInt32((fraction + "000000").prefix(6)),
       let seconds = Int64(exactly: date.timeIntervalSince1970.rounded(.down)),
       NodeNumbers.EpochSeconds.range.contains(seconds)
     else { return nil }

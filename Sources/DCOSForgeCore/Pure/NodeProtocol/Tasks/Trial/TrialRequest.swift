@@ -1,5 +1,5 @@
 package import ForgeModel
-import FoundationEssentials
+import ForgeSupport
 
 /// One request to a master during a trial, which runs a small Marathon app on each agent.
 package struct TrialRequest: Hashable, Sendable {
@@ -88,8 +88,6 @@ package struct TrialRequest: Hashable, Sendable {
   private func definition(_ id: String, on hostname: String) -> String {
     let app = Definition(
       id: id, constraints: [["hostname", "CLUSTER", hostname]], labels: [Self.label: run])
-    let encoder = JSONEncoder()
-    encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-    return (try? encoder.encode(app)).map { String(decoding: $0, as: UTF8.self) } ?? ""
+    return (try? app.lineJSON()) ?? ""
   }
 }

@@ -1,3 +1,5 @@
+import ForgeSupport
+
 /// The last bytes of a stream, which contain the checksum of its body.
 struct Trailer {
   private let length: Int
@@ -24,7 +26,7 @@ package enum FileIntegrity: Hashable, Sendable {
 extension Collection<UInt8> where Index == Int {
   /// Returns the big-endian number in `count` bytes at `offset` from the start.
   func number(at offset: Int, count: Int) -> UInt64 {
-    self[(startIndex + offset)..<(startIndex + offset + count)].reduce(0) { $0 << 8 | UInt64($1) }
+    self[(startIndex + offset)..<(startIndex + offset + count)].bigEndianNumber
   }
 
   /// Whether the bytes are empty or all zeros, as a file can be after a full disk or a power loss.
