@@ -24,11 +24,11 @@ SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
 	Tests/native-nodes Sources/DCOSForgeCore/Pure/NodeProtocol/Scripts 2>/dev/null)
-BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libxml2-dev libyaml-dev pkg-config
+BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libxml2-dev libyaml-dev pkg-config zlib1g-dev
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \
 	iproute2 ipset iptables iputils-ping openssl procps xz-utils
 LINT_PACKAGES = shellcheck shfmt python3 python3-venv
-PACKAGE_PACKAGES = dpkg-dev g++ libicu-dev liblzma-dev lintian python3 zlib1g-dev
+PACKAGE_PACKAGES = dpkg-dev g++ libicu-dev liblzma-dev lintian python3
 LONG_PACKAGES = default-jre-headless libzookeeper-java
 REPORT_PACKAGES = chromium python3
 # Tests for the sanitizers: the C shims, their callers, and all concurrent code. Only these test

@@ -33,6 +33,8 @@ func optimization(of module: String) -> [SwiftSetting] {
 
 let argumentParser: Target.Dependency = .product(
   name: "ArgumentParser", package: "swift-argument-parser")
+let algorithms: Target.Dependency = .product(name: "Algorithms", package: "swift-algorithms")
+let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
 let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
 let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
 
@@ -59,7 +61,10 @@ let shims =
   + shim(
     "CCrypto", in: "Sources/DCOSForgeCore/Pure/Support", pkgConfig: "libcrypto", apt: "libssl-dev",
     yum: "openssl-devel")
-  + [.target(name: "CKeys", path: "Sources/DCOSForgeCore/Adapters/Keys/CKeys")]
+  + [
+    .target(name: "CKeys", path: "Sources/DCOSForgeCore/Adapters/Keys/CKeys"),
+    .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"]), .yum(["zlib-devel"])]),
+  ]
 
 /// Returns the module `ForgeX` for the directory `Sources/DCOSForgeCore/GROUP/X`.
 func module(
@@ -75,33 +80,42 @@ func module(
 
 // From the bottom up; docs/architecture.md describes them.
 let modules: [Target] = [
-  module("Pure/Support", uses: ["CCrypto"], exclude: ["CCrypto"]),
-  module("Pure/Model", uses: ["ForgeSupport"]),
+  module("Pure/Support", uses: ["CCrypto", algorithms], exclude: ["CCrypto"]),
+  module("Pure/Model", uses: ["ForgeSupport", systemPackage]),
   module("Pure/Redaction", uses: ["ForgeModel"]),
   module("Pure/DCOS", uses: ["ForgeSupport", "ForgeModel"]),
   module(
     "Pure/Configuration",
-    uses: ["ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "CYAML", systemPackage]),
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "CYAML", systemPackage,
+      algorithms,
+    ]),
   // The files that `init` writes and the scripts that nodes run are compiled into the executable.
   module(
     "Pure/Genconf",
-    uses: ["ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeConfiguration"],
+    uses: [
+      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeConfiguration", algorithms,
+    ],
     resources: [.embedInCode("Shipped")]),
   module(
-    "Pure/NodeProtocol", uses: ["ForgeSupport", "ForgeModel", "ForgeDCOS"], exclude: ["Scripts"],
+    "Pure/NodeProtocol", uses: ["ForgeSupport", "ForgeModel", "ForgeDCOS", "CZlib", algorithms],
+    exclude: ["Scripts"],
     plugins: ["EmbedScripts"]
   ),
-  module("Pure/Health", uses: ["ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol"]),
+  module(
+    "Pure/Health",
+    uses: ["ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol", algorithms]),
   module("Pure/LibvirtXML", uses: ["ForgeModel"]),
   module(
     "Pure/Planning",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeGenconf", "ForgeNodeProtocol", "ForgeHealth",
+      algorithms,
     ]),
   module("Adapters/Ports", uses: ["ForgeSupport", "ForgeModel", "ForgeNodeProtocol"]),
   module("Adapters/Programs", uses: [subprocess]),
   module(
-    "Adapters/Keys", uses: ["ForgeSupport", "ForgeModel", "CKeys", systemPackage],
+    "Adapters/Keys", uses: ["ForgeSupport", "ForgeModel", "CKeys", systemPackage, algorithms],
     exclude: ["CKeys"]),
   module(
     "Adapters/Events",
@@ -119,19 +133,19 @@ let modules: [Target] = [
     "Adapters/SSH",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeNodeProtocol", "ForgePorts", "ForgePrograms", "ForgeKeys",
-      "CSSH2", subprocess, systemPackage,
+      "CSSH2", subprocess, systemPackage, heap,
     ]),
   module(
     "Simulation/World",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol", "ForgeLibvirtXML",
-      "ForgePlanning", "ForgePorts", "ForgeKeys", "ForgeEvents",
+      "ForgePlanning", "ForgePorts", "ForgeKeys", "ForgeEvents", algorithms, heap,
     ]),
   module(
     "Operations/Engine",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeHealth", "ForgePlanning", "ForgePorts",
-      "ForgeEvents",
+      "ForgeEvents", heap,
     ]),
   module(
     "Adapters/State",
@@ -144,7 +158,7 @@ let modules: [Target] = [
     "Operations/ClusterAccess",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol", "ForgeHealth",
-      "ForgeLibvirtXML", "ForgePlanning", "ForgePorts", "ForgeEngine", "ForgeState",
+      "ForgeLibvirtXML", "ForgePlanning", "ForgePorts", "ForgeEngine", "ForgeState", algorithms,
     ]),
   module(
     "Operations/Steps",
@@ -174,6 +188,7 @@ let modules: [Target] = [
       "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeConfiguration",
       "ForgeGenconf", "ForgeNodeProtocol", "ForgeHealth", "ForgePlanning", "ForgeEvents",
       "ForgeWorld", "ForgeEngine", "ForgeState", "ForgeWorkflows", "ForgeRehearsal", systemPackage,
+      algorithms,
     ]),
 ]
 
@@ -310,7 +325,9 @@ let package = Package(
   products: needed.contains("DCOSForge")
     ? [.executable(name: "dcosforge", targets: ["DCOSForge"])] : [],
   dependencies: [
+    .package(url: "https://github.com/apple/swift-algorithms", from: "1.2.1"),
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
+    .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
     .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
   ],

@@ -87,7 +87,7 @@ install_packages() (
     say "apt-get not found; continuing as if these Debian packages were installed:" \
       "${missing//$'\n'/ }"
     say "with dnf, the build needs: libssh2-devel libvirt-devel libxml2-devel libyaml-devel" \
-      "openssl-devel pkgconf"
+      "openssl-devel pkgconf zlib-devel"
     return 0
   fi
   [ "$(id -u)" -eq 0 ] || sudo=(sudo)

@@ -5,6 +5,7 @@ import ForgePlanning
 import ForgeSupport
 import ForgeWorkflows
 import FoundationEssentials
+import SystemPackage
 
 extension Stage: ExpressibleByArgument {}
 
@@ -26,7 +27,7 @@ extension String {
   }
 
   var absolutePath: String {
-    hasPrefix("/") ? self : FileManager.default.currentDirectoryPath + "/" + self
+    FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(self)).string
   }
 }
 

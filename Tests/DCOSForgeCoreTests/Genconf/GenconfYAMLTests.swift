@@ -1,3 +1,5 @@
+import ForgeSupport
+import Foundation
 import Testing
 
 @testable import ForgeGenconf
@@ -119,7 +121,8 @@ import Testing
     ("9.0.0.0/0.255.255.255", true), ("9.0.0.0/255.0.255.0", false), ("07.0.0.0", true),
     ("08.0.0.0", false), ("fd01::/64", true), ("fd01::1/64", false), ("::", true),
     ("1::2::3", false),
-    ("::ffff:1.2.3.4", true), ("9.0.0.0/33", false), ("9.0.0.0/", false),
+    ("::ffff:1.2.3.4", true), ("::ffff:1.2.3.04", true), ("::ffff:1.2.3.08", false),
+    ("9.0.0.0/33", false), ("9.0.0.0/", false),
   ])
   func networksAreParsedLikePythonsIPAddressModule(_ text: String, _ isOne: Bool) {
     #expect((PythonNetwork(text) != nil) == isOne)
@@ -137,5 +140,10 @@ import Testing
     #expect(!PublicKeyPEM.isRSA(pem(String(rsa.dropLast(8)))))
     #expect(!PublicKeyPEM.isRSA(pem(rsa, "CERTIFICATE")))
     #expect(!PublicKeyPEM.isRSA(rsa))
+    #expect(PublicKeyPEM.isRSA("a comment\n" + pem(rsa).replacing("\n", with: "\r\n")))
+    let bare = Data(base64Encoded: rsa)?.dropFirst(22).base64EncodedString() ?? ""
+    #expect(PublicKeyPEM.isRSA(pem(bare, "RSA PUBLIC KEY")) && !PublicKeyPEM.isRSA(pem(bare)))
+    let ed25519 = "MCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE="
+    #expect(!PublicKeyPEM.isRSA(pem(ed25519)))
   }
 }

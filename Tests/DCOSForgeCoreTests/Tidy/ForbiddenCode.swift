@@ -134,7 +134,11 @@ extension ForbiddenCode {
       "String(contentsOf",
     ],
     covers: { $0.isUnder(pureDirectory) },
-    exceptions: [])
+    exceptions: [
+      Exception(
+        pureDirectory + "/Support/InternetAddress.swift", "Glibc",
+        because: "inet_pton only parses text")
+    ])
 
   /// The rule that all output goes through `Console`, so that it is sanitized in one place.
   static let output = ForbiddenCode(

@@ -1,3 +1,4 @@
+import ForgeSupport
 import Foundation
 import SystemPackage
 
@@ -61,7 +62,7 @@ final class RealEnsemble {
     self.pids = pids
     let children = try String(
       contentsOfFile: "/proc/\(world)/task/\(world)/children", encoding: .utf8)
-    hub = ReportText.trimmed(children)
+    hub = children.trimmed
   }
 
   deinit {

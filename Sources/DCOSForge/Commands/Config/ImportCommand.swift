@@ -191,17 +191,14 @@ struct ImportCommand: AsyncParsableCommand {
   }
 
   private var login: OperatorLogin {
-    func absolute(_ path: String) -> String {
-      FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(path.asPath)).string
-    }
     var login = OperatorLogin()
     let isURI = destination.hasPrefix("ssh://")
     let rest = destination.dropFirst(isURI ? "ssh://".count : 0)
     let at = rest.lastIndex(of: "@")
     login.user = at.map { String(rest[..<$0]) }
     login.port = port
-    login.identityFile = identity.map(absolute)
-    login.configFile = sshConfig.map(absolute)
+    login.identityFile = identity?.asPath.absolutePath
+    login.configFile = sshConfig?.asPath.absolutePath
     login.jumpHost = jump
     guard isURI else { return login.at(String(at.map { rest[$0...].dropFirst() } ?? rest)) }
     let place = URLAuthority(of: destination)

@@ -185,7 +185,7 @@ struct InitCommand: ParsableCommand {
     guard let image = image?.asPath, !image.contains("://"), image.contains(where: "./".contains),
       !FilePath(config).removingLastComponent().isEmpty
     else { return image?.asPath }
-    return FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(image)).string
+    return image.absolutePath
   }
 
   private var existingCluster: ClusterSpec? {

@@ -1,3 +1,4 @@
+import Algorithms
 package import ForgeModel
 package import ForgeSupport
 import FoundationEssentials
@@ -62,10 +63,7 @@ package struct KeyPair: Sendable {
     outer.appendWire(1)
     outer.appendWire(string: HostKey.blob(of: publicKey))
     outer.appendWire(string: inner)
-    let text = Array(Data(outer).base64EncodedString().utf8)
-    let lines = stride(from: 0, to: text.count, by: 70).map {
-      String(decoding: text[$0..<min($0 + 70, text.count)], as: UTF8.self)
-    }
+    let lines = Data(outer).base64EncodedString().chunks(ofCount: 70).map(String.init)
     return ([Self.head] + lines + [Self.tail]).joined(separator: "\n") + "\n"
   }
 

@@ -1,6 +1,7 @@
 import CSSH2
 import ForgeModel
 import ForgeSupport
+import HeapModule
 import Synchronization
 
 /// The owner of all libssh2 sessions, which drives them on one thread that sleeps in epoll.
@@ -78,7 +79,7 @@ actor SSHReactor {
 
   private func releaseSlot(_ id: UInt64) {
     slots.remove(id)
-    while slots.count < settings.handshakeLimit, let next = queue.removeFirst() {
+    while slots.count < settings.handshakeLimit, let next = queue.popMin() {
       guard let waiter = waiters.removeValue(forKey: next) else { continue }
       slots.insert(next)
       waiter.resume()

@@ -93,7 +93,7 @@ extension BackupArchive {
     }
     var archive = BackupArchive(
       path: path, file: LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum),
-      clusterID: ReportText.trimmed(contents.text(of: "var/lib/dcos/cluster-id")),
+      clusterID: contents.text(of: "var/lib/dcos/cluster-id").trimmed,
       release: manifest?.version ?? "")
     archive.packages = contents.text(of: "packages")
     archive.unpackedSize = ByteCount(bytes: contents.size)

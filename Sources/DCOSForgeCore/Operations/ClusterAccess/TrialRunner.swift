@@ -1,3 +1,4 @@
+import Algorithms
 package import ForgeEngine
 package import ForgeModel
 package import ForgeNodeProtocol
@@ -50,8 +51,7 @@ package struct TrialRunner: Sendable {
         "agents have persistent volumes, and \(master) cannot say whether a restore is pending"
     }
     var results: [TrialResult] = []
-    for start in stride(from: 0, to: agents.count, by: LimitSpec.trialBatch) {
-      let batch = Array(agents[start...].prefix(LimitSpec.trialBatch))
+    for batch in agents.chunks(ofCount: LimitSpec.trialBatch).map(Array.init) {
       if let blockingReason {
         results += batch.map { TrialResult($0.name, .notTested, blockingReason) }
       } else if !context.stop.isRaised {

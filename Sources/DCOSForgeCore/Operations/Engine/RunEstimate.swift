@@ -1,6 +1,7 @@
 package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
+import HeapModule
 
 /// An estimate of how long a plan takes, from simulating it many times.
 package struct RunEstimate: Hashable, Sendable {
@@ -135,7 +136,9 @@ package struct RunEstimate: Hashable, Sendable {
     var time: Duration
     var index: Int
 
-    static func < (one: Self, other: Self) -> Bool { one.time < other.time }
+    static func < (one: Self, other: Self) -> Bool {
+      (one.time, one.index) < (other.time, other.index)
+    }
   }
 
   /// Returns the length of a simulated run, whose steps are scheduled as in a real one.
@@ -149,7 +152,7 @@ package struct RunEstimate: Hashable, Sendable {
       for index in run.start() {
         ends.insert(StepCompletion(time: now + duration(plan.steps[index]), index: index))
       }
-      guard let end = ends.removeFirst() else { return now }
+      guard let end = ends.popMin() else { return now }
       now = end.time
       run.finish(
         end.index,

@@ -1,6 +1,7 @@
 import ForgeModel
 import ForgePlanning
 import ForgeSupport
+import HeapModule
 
 /// The logic that decides which steps may start, given their dependencies and `parallel` limits. It
 /// has no side effects, and identifies steps by their index in the plan.
@@ -114,17 +115,17 @@ struct Scheduler: Sendable {
   private mutating func dequeue() -> Int? {
     var first: (index: Int, queue: Queue)?
     for queue in Queue.all {
-      while let index = ready[queue]?.first,
+      while let index = ready[queue]?.min,
         !isWaiting[index] || hasLostPreparationSlot(index, from: queue)
       {
-        _ = ready[queue]?.removeFirst()
+        _ = ready[queue]?.popMin()
         if isWaiting[index] { enqueue(index) }
       }
-      guard let index = ready[queue]?.first, index < first?.index ?? .max, hasSlot(for: index)
+      guard let index = ready[queue]?.min, index < first?.index ?? .max, hasSlot(for: index)
       else { continue }
       first = (index, queue)
     }
-    return first.flatMap { ready[$0.queue]?.removeFirst() }
+    return first.flatMap { ready[$0.queue]?.popMin() }
   }
 
   private func hasLostPreparationSlot(_ index: Int, from queue: Queue) -> Bool {

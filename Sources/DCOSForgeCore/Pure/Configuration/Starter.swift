@@ -1,3 +1,4 @@
+import Algorithms
 import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
@@ -60,8 +61,7 @@ package struct Starter: Sendable {
     let first = file.nodes.removeLast().addresses
     for (role, letter, count) in [(NodeRole.agent, "a", agents), (.publicAgent, "p", publicAgents)]
     {
-      var seen: Set<Set<String>> = []
-      let sets = source.nodes(role).map(\.attributes).filter { seen.insert(Set($0)).inserted }
+      let sets = source.nodes(role).map(\.attributes).uniqued { Set($0) }
       for index in 0..<count {
         let offset = file.nodes.count - 2
         var node = ClusterFile.Nodes()

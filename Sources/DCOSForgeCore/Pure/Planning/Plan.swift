@@ -1,3 +1,4 @@
+import Algorithms
 package import ForgeModel
 
 package struct PlannedStep: Hashable, Sendable {
@@ -77,8 +78,7 @@ package struct Plan: Hashable, Sendable {
 
   /// The steps' losses without duplicates, the most severe first.
   package var losses: [Loss] {
-    var seen: Set<Loss.Key> = []
-    let all = steps.flatMap(\.losses).filter { seen.insert($0.key).inserted }
+    let all = steps.flatMap(\.losses).uniqued(on: \.key)
     return Loss.Kind.allCases.flatMap { kind in all.filter { $0.key.kind == kind } }
   }
 

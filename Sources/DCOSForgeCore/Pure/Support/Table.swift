@@ -1,3 +1,5 @@
+import Algorithms
+
 /// A text table in which each column is as wide as its widest cell.
 package struct Table {
   private var rows: [[String]]
@@ -31,9 +33,7 @@ package struct Table {
           let cell = String(repeating: " ", count: missing) + text
           return column == row.count - 1 ? cell : cell.padded(to: widths[column] + 2)
         }
-        var line = cells.joined()
-        while line.last == " " { line.removeLast() }
-        return line
+        return String(cells.joined().trimmingSuffix { $0 == " " })
       }
     }
   }

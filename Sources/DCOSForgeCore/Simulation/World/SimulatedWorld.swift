@@ -2,6 +2,7 @@ package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePorts
 import ForgeSupport
+import HeapModule
 
 /// The complete state of a simulated world, which only ``SimulatedCluster`` changes.
 package struct SimulatedWorld: Sendable {
@@ -253,12 +254,12 @@ package struct SimulatedWorld: Sendable {
     node.disk = new
     add(node)
     ensemble.admitted = ensemble.admitted.mapValues { ($0.disk == old ? new : $0.disk, $0.number) }
-    var alarms = agenda
-    agenda = Heap()
-    while var alarm = alarms.removeFirst() {
-      if alarm.disk == old { alarm.disk = new }
-      agenda.insert(alarm)
-    }
+    agenda = Heap(
+      agenda.unordered.map { alarm in
+        var alarm = alarm
+        if alarm.disk == old { alarm.disk = new }
+        return alarm
+      })
   }
 
   // MARK: events and scheduling
@@ -311,7 +312,7 @@ package struct SimulatedWorld: Sendable {
     schedule(kind, after: delay ?? draw.duration(in: range), disk: disk)
   }
 
-  var nextMoment: Moment? { agenda.first?.moment }
+  var nextMoment: Moment? { agenda.min?.moment }
 
   private mutating func enqueue(_ alarm: Alarm) {
     var alarm = alarm
@@ -321,8 +322,8 @@ package struct SimulatedWorld: Sendable {
   }
 
   mutating func advance(to moment: Moment) {
-    while let alarm = agenda.first, alarm.moment <= moment {
-      _ = agenda.removeFirst()
+    while let alarm = agenda.min, alarm.moment <= moment {
+      _ = agenda.popMin()
       now = max(now, alarm.moment)
       perform(alarm)
     }

@@ -1,3 +1,4 @@
+import Algorithms
 package import ForgeEngine
 import ForgeEvents
 package import ForgeModel
@@ -145,7 +146,7 @@ package struct RunSummary: Sendable {
       let nodes = same.count > 1 ? same.compactMap { NodeName($0.on) }.nodeSet : subject
       table.add([nodes, finding.check, finding.detail, finding.fix])
     }
-    return table.lines + errors.map(\.adviceLines).gathered(by: \.self).flatMap { $0[0] } + [""]
+    return table.lines + errors.map(\.adviceLines).uniqued().flatMap(\.self) + [""]
   }
 
   private var timeLines: [String] {

@@ -1,3 +1,4 @@
+import Algorithms
 import ForgeDCOS
 import ForgeEvents
 package import ForgeHealth
@@ -198,7 +199,7 @@ package struct StatusText: Sendable {
       let parts =
         same.count == 1
         ? waits.map(\.part.description)
-        : waits.map(\.part.component.rawValue).gathered(by: \.self).map { $0[0] }
+        : waits.map(\.part.component.rawValue).uniqued(on: \.self)
       return "blocked  by \(waits[0].cause.component.rawValue) on "
         + "\(waits.map(\.cause.node).nodeSet): \(parts.prefix(6).joined(separator: ", "))"
         + (parts.count > 6 ? " and \(parts.count - 6) more" : "")

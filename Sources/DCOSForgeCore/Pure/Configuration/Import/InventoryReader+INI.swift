@@ -1,3 +1,4 @@
+import Algorithms
 import ForgeModel
 import ForgeSupport
 
@@ -9,7 +10,7 @@ extension InventoryReader {
 
   private var statements: [(line: Int, text: Substring)] {
     source.lines.enumerated().compactMap { index, written -> (line: Int, text: Substring)? in
-      let text = Self.stripped(written)
+      let text = written.trimming(while: \.isWhitespace)
       guard let first = text.first, first != "#", first != ";" else { return nil }
       return (line: index + 1, text: text)
     }
@@ -28,7 +29,7 @@ extension InventoryReader {
     var defined: Set<String> = ["all", "ungrouped"]
     var mentioned: [(name: String, line: Int)] = []
     for (line, text) in statements {
-      let code = Self.stripped(text.prefix { $0 != "#" })
+      let code = text.prefix { $0 != "#" }.trimming(while: \.isWhitespace)
       if code.hasPrefix("["), code.hasSuffix("]") {
         (group, section) = try header(code.dropFirst().dropLast(), line: line)
         if section == .vars { mentioned.append((group, line)) } else { defined.insert(group) }
@@ -77,7 +78,7 @@ extension InventoryReader {
         "expected NAME=VALUE", line: line,
         "put one host on each line, quote values with spaces, and start comments with #")
     }
-    return (String(Self.stripped(text[..<sign])), String(text[sign...].dropFirst()))
+    return (text[..<sign].trimmed, String(text[sign...].dropFirst()))
   }
 
   /// Splits the text into words as a shell does, but keeps the backslash in a name like `CORP\jo`.
@@ -105,11 +106,5 @@ extension InventoryReader {
     }
     guard quote == nil else { throw fault("unclosed quote", line: line, "add the closing quote") }
     return found.filter { !$0.isEmpty }
-  }
-
-  private static func stripped(_ text: Substring) -> Substring {
-    var text = text.drop { $0.isWhitespace }
-    while text.last?.isWhitespace == true { text.removeLast() }
-    return text
   }
 }

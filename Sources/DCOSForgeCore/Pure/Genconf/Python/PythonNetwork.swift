@@ -1,4 +1,6 @@
+import Algorithms
 import ForgeModel
+import ForgeSupport
 
 /// An IP network, parsed as Python 3.6's `ipaddress` module and glibc's `inet_pton` do.
 package enum PythonNetwork: Hashable {
@@ -86,8 +88,13 @@ package enum PythonNetwork: Hashable {
     return bits
   }
 
-  private static func v6(_ text: String) -> UInt128? { IPRange.v6Bits(text, v4: v4) }
+  private static func v6(_ text: String) -> UInt128? {
+    // Python reads a dotted end by its own rules for leading zeros.
+    let end = text.suffix { $0 != ":" }
+    let plain = v4(String(end)).map { "\(text.dropLast(end.count))\(IPv4Address(rawValue: $0))" }
+    return InternetAddress.v6(plain ?? text)
+  }
 
   /// Returns whether `inet_pton(AF_INET6)` would accept the text.
-  static func isV6Address(_ text: String) -> Bool { IPRange.v6Bits(text) != nil }
+  static func isV6Address(_ text: String) -> Bool { InternetAddress.v6(text) != nil }
 }

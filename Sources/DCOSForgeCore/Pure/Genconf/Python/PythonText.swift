@@ -1,3 +1,5 @@
+import Algorithms
+
 /// The string operations of the installer's Python 3.6, following its language reference.
 enum PythonText {
   static func isSpace(_ scalar: Unicode.Scalar) -> Bool {
@@ -26,10 +28,7 @@ enum PythonText {
 
   /// Emulates Python's `str.strip`.
   static func stripped(_ text: String) -> String.UnicodeScalarView.SubSequence {
-    var rest = text.unicodeScalars[...]
-    while let first = rest.first, isSpace(first) { rest.removeFirst() }
-    while let last = rest.last, isSpace(last) { rest.removeLast() }
-    return rest
+    text.unicodeScalars.trimming(while: isSpace)
   }
 
   static func wordCount(_ text: String) -> Int {

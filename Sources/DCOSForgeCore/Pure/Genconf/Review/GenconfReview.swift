@@ -1,3 +1,4 @@
+import Algorithms
 import ForgeConfiguration
 import ForgeDCOS
 import ForgeModel
@@ -209,8 +210,7 @@ struct GenconfReview {
         let number = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
         // Trailing whitespace after the duration's unit is ignored, because systemd strips it
         // from a value.
-        let unit = String(
-          text.dropFirst(number.count).reversed().drop(while: \.isWhitespace).reversed())
+        let unit = String(text.dropFirst(number.count).trimmingSuffix(while: \.isWhitespace))
         guard Double(number) == nil || !units.contains(unit) else { return nil }
         return finding(
           "bad-duration", name, error: true,

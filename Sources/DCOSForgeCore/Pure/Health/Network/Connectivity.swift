@@ -1,3 +1,4 @@
+import Algorithms
 import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
@@ -193,7 +194,7 @@ struct Connectivity {
       ports.filter { $0.impact.state == .fail } + ports.filter { $0.impact.state != .fail }
     let clauses = ranked.gathered { "\($0.targets) \($0.path.reason)" }.map { same -> String in
       let numbers = same.map(\.path.number).sorted().map(String.init).joined(separator: ", ")
-      let costs = same.map(\.impact.seen).gathered(by: \.self).prefix(2).map { $0[0] }
+      let costs = same.map(\.impact.seen).uniqued(on: \.self).prefix(2)
       return "cannot reach \(same[0].targets) on TCP \(numbers) (\(same[0].path.reason)): "
         + costs.joined(separator: ", and ")
     }

@@ -185,7 +185,7 @@ extension HealthEvaluator {
     // These statuses mean that getent had a usage error, could not start or was killed. An unknown
     // name gives status 2.
     if answer.status == 1 || answer.status > 125 { return answer.failure(of: "getent") }
-    let text = ReportText.trimmed(answer.text)
+    let text = answer.text.trimmed
     guard answer.status == 0, !text.isEmpty else {
       let reason = text.isEmpty ? "" : ": " + ReportText.tail(text, lines: 1)
       let failure = "ready.spartan does not resolve" + reason

@@ -73,7 +73,7 @@ struct HostEvaluator {
 
   private func detected(_ reading: HealthReport) -> Observation? {
     guard let run = reading.detected else { return nil }
-    let text = ReportText.trimmed(run.text)
+    let text = run.text.trimmed
     if run.status != 0 {
       return .fail(
         "detect_ip exited with status \(run.status): \(ReportText.tail(run.error, lines: 1))",
@@ -214,7 +214,7 @@ struct HostEvaluator {
         ? .fail("the daemon does not respond to a ping: timed out", .dockerStuck)
         : reading.timedOut("docker")
     }
-    switch (ping.status, ReportText.trimmed(ping.text)) {
+    switch (ping.status, ping.text.trimmed) {
     case (0, "OK"): return .ok()
     case (127, _): return unit ?? ping.failure(of: "the Docker probe")
     case (126...254, _): return ping.failure(of: "the Docker probe")

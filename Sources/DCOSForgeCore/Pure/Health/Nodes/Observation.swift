@@ -1,3 +1,4 @@
+import Algorithms
 import ForgeModel
 
 /// The result of one health probe.
@@ -33,8 +34,7 @@ struct Observation {
   static func worst(of observations: [Observation]) -> Observation {
     let state = observations.map(\.state).max() ?? .unknown
     let worst = observations.filter { $0.state == state }
-    var uniqueTexts: Set = [""]
-    let seen = worst.map(\.seen).filter { uniqueTexts.insert($0).inserted }
+    let seen = worst.map(\.seen).uniqued().filter { !$0.isEmpty }
     var merged = Observation(state, seen.joined(separator: "; "), worst.flatMap(\.codes))
     merged.mount = worst.lazy.compactMap(\.mount).first
     return merged.about(worst.flatMap(\.units))

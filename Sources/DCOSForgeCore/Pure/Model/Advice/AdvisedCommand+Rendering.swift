@@ -78,10 +78,9 @@ extension String {
 
   /// The text in single quotes, without NUL bytes, which a shell word cannot contain.
   package var shellQuoted: String {
-    var word = "'"
-    for scalar in unicodeScalars where scalar != "\0" {
-      if scalar == "'" { word += #"'\''"# } else { word.unicodeScalars.append(scalar) }
-    }
-    return word + "'"
+    // As a `Character`, a quote with a combining mark after it would not match.
+    let pieces = utf8.filter { $0 != 0 }.split(separator: 0x27, omittingEmptySubsequences: false)
+    let escaped = Array(pieces.joined(separator: #"'\''"#.utf8))
+    return "'\(String(decoding: escaped, as: UTF8.self))'"
   }
 }

@@ -1,3 +1,5 @@
+import SystemPackage
+
 package struct VolumeID: Hashable, Sendable {
   package var name: String
   package var pool: String
@@ -35,12 +37,7 @@ extension String {
 
   /// An absolute path without `.`, `..` and redundant slashes. Any other string is unchanged.
   package var normalizedPath: String {
-    guard hasPrefix("/") else { return self }
-    var parts: [Substring] = []
-    for part in split(separator: "/") where part != "." {
-      if part == ".." { _ = parts.popLast() } else { parts.append(part) }
-    }
-    return "/" + parts.joined(separator: "/")
+    hasPrefix("/") ? FilePath(self).lexicallyNormalized().string : self
   }
 
   /// Returns whether the normalized paths are equal. libvirt cannot resolve symbolic links.

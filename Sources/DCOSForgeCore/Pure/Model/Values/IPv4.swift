@@ -6,20 +6,8 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
 
   package init(rawValue: UInt32) { self.rawValue = rawValue }
 
-  /// Parses four decimal numbers without leading zeros, as strictly as `inet_pton` does.
   package init?(_ text: some StringProtocol) {
-    let parts = String(text).utf8.split(
-      separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-    guard parts.count == 4 else { return nil }
-    var bits: UInt32 = 0
-    for part in parts {
-      guard (1...3).contains(part.count), part.count == 1 || part.first != UInt8(ascii: "0"),
-        part.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) })
-      else { return nil }
-      let octet = part.reduce(UInt32(0)) { $0 * 10 + UInt32($1 - UInt8(ascii: "0")) }
-      guard octet <= 255 else { return nil }
-      bits = bits << 8 | octet
-    }
+    guard let bits = InternetAddress.v4(String(text)) else { return nil }
     self.rawValue = bits
   }
 

@@ -1,3 +1,4 @@
+import Algorithms
 import ForgeGenconf
 package import ForgeModel
 package import ForgeNodeProtocol
@@ -74,9 +75,7 @@ package struct GenerationInputs: Hashable, Sendable {
     guard parameters.contains(where: { $0.value != nil }) else {
       return parameters.map { Input(name: $0.name, value: spelling(of: $0)) }
     }
-    var seen: Set<String> = []
-    return parameters.compactMap(input).filter { seen.insert($0.name).inserted }
-      .sorted { $0.name < $1.name }
+    return parameters.compactMap(input).uniqued(on: \.name).sorted { $0.name < $1.name }
   }
 
   /// Returns the input for a parameter that has a parsed value. A digest replaces a value that is

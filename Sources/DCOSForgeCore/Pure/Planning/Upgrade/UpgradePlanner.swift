@@ -1,3 +1,4 @@
+import Algorithms
 import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
@@ -110,7 +111,6 @@ struct UpgradePlanner {
     let steps = upgrade.releases.sorted().flatMap {
       UpgradePaths.warnings(from: $0, to: spec.dcos.version)
     }
-    var seen: Set<String> = []
     var warnings = upgrade.unaffected.map { "applies only to newly installed nodes: \($0)" }
     if request.acceptsRisk {
       let differ = upgrade.isMixed && upgrade.changesForeignNodes && !upgrade.isBegun
@@ -118,7 +118,7 @@ struct UpgradePlanner {
         .map { "accepted risk: \($0)" }
     }
     if defersUpgrade { warnings.append("an upgrade is due, which only \(dcosforge: "up") applies") }
-    warnings += steps.filter { seen.insert($0).inserted }
+    warnings += steps.uniqued()
     if request.drains, upgrade.releases.contains(where: \.dropsTaskAfterDrain) {
       warnings.append(
         "--drain before DC/OS 2.0.5: an agent that had no tasks drops the first task it gets "

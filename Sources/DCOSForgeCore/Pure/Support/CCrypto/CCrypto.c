@@ -3,9 +3,11 @@
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 #include <openssl/x509.h>
 #include <pthread.h>
+#include <string.h>
 #include <time.h>
 
 // Disables libcrypto's cleanup at exit, which would free memory that is still in use by threads
@@ -113,6 +115,28 @@ int ccrypto_der_kind(const uint8_t *bytes, size_t count, int64_t *expiry) {
   // Clear the errors of failed parses, because libssh2 shares this thread's error queue.
   ERR_clear_error();
   return kind;
+}
+
+// PEM_read_bio_PUBKEY would also try private keys, and ask the terminal for their passphrase.
+bool ccrypto_is_rsa_public_pem(const char *text) {
+  BIO *input = is_ready() ? BIO_new_mem_buf(text, -1) : NULL;
+  char *label = NULL, *header = NULL;
+  uint8_t *der = NULL;
+  long count = 0;
+  EVP_PKEY *key = NULL;
+  if (input && PEM_read_bio(input, &label, &header, &der, &count)) {
+    const uint8_t *rest = der;
+    if (!strcmp(label, PEM_STRING_PUBLIC)) key = d2i_PUBKEY_ex(NULL, &rest, count, library, NULL);
+    if (!strcmp(label, PEM_STRING_RSA_PUBLIC)) key = d2i_PublicKey(EVP_PKEY_RSA, NULL, &rest, count);
+  }
+  bool is_rsa = key && EVP_PKEY_get_base_id(key) == EVP_PKEY_RSA;
+  EVP_PKEY_free(key);
+  OPENSSL_free(label);
+  OPENSSL_free(header);
+  OPENSSL_free(der);
+  BIO_free(input);
+  ERR_clear_error();
+  return is_rsa;
 }
 
 const char *ccrypto_version(void) { return OpenSSL_version(OPENSSL_VERSION_STRING); }

@@ -1,3 +1,4 @@
+import Algorithms
 package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
@@ -127,9 +128,7 @@ package final class SimulatedConnection: NodeConnection {
         observed: "No such file or directory")
     }
     let file = RemoteFile(size: Int64(bytes.count), mode: mode)
-    for start in stride(from: 0, to: bytes.count, by: Self.pieceSize) {
-      try receive(file, Array(bytes[start..<min(start + Self.pieceSize, bytes.count)]))
-    }
+    for piece in bytes.chunks(ofCount: Self.pieceSize) { try receive(file, Array(piece)) }
     return file
   }
 

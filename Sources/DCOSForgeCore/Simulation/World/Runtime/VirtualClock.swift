@@ -1,5 +1,6 @@
 package import ForgePorts
 import ForgeSupport
+import HeapModule
 
 /// A clock that stands still while any job is runnable, and then jumps to the next scheduled
 /// moment. ``Simulation`` advances it.
@@ -41,16 +42,16 @@ package final class VirtualClock: ForgeClock {
     }
 
     mutating func takeDue() -> Sleeper? {
-      while let alarm = alarms.first, alarm.moment <= now {
-        _ = alarms.removeFirst()
+      while let alarm = alarms.min, alarm.moment <= now {
+        _ = alarms.popMin()
         if let sleeper = take(alarm.id) { return sleeper }
       }
       return nil
     }
 
     mutating func nextAlarm() -> Alarm? {
-      while let alarm = alarms.first, sleepers[alarm.id] == nil { _ = alarms.removeFirst() }
-      return alarms.first
+      while let alarm = alarms.min, sleepers[alarm.id] == nil { _ = alarms.popMin() }
+      return alarms.min
     }
   }
 

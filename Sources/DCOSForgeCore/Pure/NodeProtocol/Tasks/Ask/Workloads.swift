@@ -41,7 +41,7 @@ package struct Workloads: Hashable, Sendable {
       .app: apps, .pod: pods, .group: groups, .job: jobs,
     ]
     for (kind, reading) in readings where !reading.isGood {
-      failures[kind] = ReportText.trimmed(reading.observation)
+      failures[kind] = reading.observation.trimmed
     }
     guard failures.count < readings.count else {
       throw ForgeError.queryFailure(

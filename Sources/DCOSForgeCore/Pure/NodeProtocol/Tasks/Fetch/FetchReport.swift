@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeSupport
 
 /// The result of a node's test download from the bootstrap URL.
 package struct FetchReport: Hashable, Sendable {
@@ -94,7 +95,7 @@ package struct FetchReport: Hashable, Sendable {
         code: .installationNotServed)
     }
     installerBytes = script.bytes
-    bootstrapID = ReportText.trimmed(latest.text)
+    bootstrapID = latest.text.trimmed
     archiveBytes = Self.contentLength(archive.text)
     bytesPerSecond = Double(sample.bytes) / max(sample.seconds, 0.001)
     // The speed is judged only if at least 512 KiB were downloaded, because a shorter transfer
@@ -148,7 +149,7 @@ package struct FetchReport: Hashable, Sendable {
     for line in ReportText.lines(header) {
       let parts = line.split(separator: ":", maxSplits: 1)
       guard parts.count == 2, parts[0].lowercased() == "content-length" else { continue }
-      return NodeNumbers.Size.read(ReportText.trimmed(parts[1]))
+      return NodeNumbers.Size.read(parts[1].trimmed)
     }
     return nil
   }

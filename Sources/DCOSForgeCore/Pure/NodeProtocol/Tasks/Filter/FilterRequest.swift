@@ -1,3 +1,4 @@
+import Algorithms
 package import ForgeModel
 
 /// The packet filter for one node.
@@ -53,8 +54,8 @@ package struct FilterRequest: Hashable, Sendable {
       guard let source = entry.source, source.isV6 == v6 else { return [] }
       guard !entry.ports.isEmpty else { return ["-s \(source)"] }
       let ports = entry.ports.map { $0.text.replacing("-", with: ":") }
-      return stride(from: 0, to: ports.count, by: Self.rangesPerRule).flatMap { start in
-        let list = ports[start...].prefix(Self.rangesPerRule).joined(separator: ",")
+      return ports.chunks(ofCount: Self.rangesPerRule).flatMap { ranges in
+        let list = ranges.joined(separator: ",")
         // Without the address check, the node would route to overlays and virtual IPs on the port.
         return ["tcp", "udp"].map {
           "-s \(source) -p \($0) -m multiport --dports \(list) "

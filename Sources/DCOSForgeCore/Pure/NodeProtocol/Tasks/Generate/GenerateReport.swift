@@ -145,7 +145,7 @@ extension GenerateReport {
     var traceback = false
     var lastOfTraceback = ""
     for raw in ReportText.lines(log.cleaned) {
-      let line = ReportText.trimmed(raw)
+      let line = raw.trimmed
       if line.hasPrefix("Traceback (most recent call last)") {
         traceback = true
       } else if traceback, raw.first?.isWhitespace != true {
@@ -168,7 +168,7 @@ extension GenerateReport {
   private static func parameter(_ line: String) -> GenerationFinding? {
     guard let colon = line.firstIndex(of: ":") else { return nil }
     let name = line[..<colon]
-    let message = ReportText.trimmed(line[line.index(after: colon)...])
+    let message = line[line.index(after: colon)...].trimmed
     guard let first = name.utf8.first, (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(first),
       name.utf8.allSatisfy({
         (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0) || $0 == UInt8(ascii: "_")

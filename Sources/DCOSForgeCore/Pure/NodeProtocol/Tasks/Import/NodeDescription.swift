@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeSupport
 
 extension NodeScript {
   static var describe: NodeScript {
@@ -47,7 +48,7 @@ package struct NodeDescription: Hashable, Sendable {
   package var active: ActiveConfiguration
   package var restoring: UnfinishedRestore?
 
-  package var address: IPv4Address? { IPv4Address(ReportText.trimmed(about.address)) }
+  package var address: IPv4Address? { IPv4Address(about.address.trimmed) }
   package var release: String { active.record.release }
 
   package init(_ result: CommandResult, on node: String) throws(ForgeError) {

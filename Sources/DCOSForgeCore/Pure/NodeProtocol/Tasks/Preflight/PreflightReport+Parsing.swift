@@ -14,7 +14,7 @@ extension PreflightReport {
   static func parse(_ run: RunRecord, for installation: Installation) -> [PreflightFinding] {
     var findings: [PreflightFinding] = []
     for line in ReportText.lines(run.text.cleaned) {
-      guard let finding = parse(line: ReportText.trimmed(line), of: run) else { continue }
+      guard let finding = parse(line: line.trimmed, of: run) else { continue }
       findings.append(finding)
     }
     findings += ending(run, findings)
@@ -51,7 +51,7 @@ extension PreflightReport {
     for (word, state) in verdicts where line == word || line.hasPrefix(word + " ") {
       // Some lines start with the verdict, as in "PASS Is SELinux disabled?" or "FAIL Invalid role
       // x".
-      return PreflightFinding(ReportText.trimmed(line.dropFirst(word.count)), state)
+      return PreflightFinding(line.dropFirst(word.count).trimmed, state)
     }
     guard line.hasPrefix("Checking ") else { return nil }
     let body = line.dropFirst("Checking ".count)
@@ -86,7 +86,7 @@ extension PreflightReport {
 
   /// Normalizes a check's name, and spells ports as dcosforge's own checks do.
   private static func name(_ text: Substring) -> String {
-    var name = ReportText.trimmed(text)
+    var name = text.trimmed
     while name.hasSuffix(":") { name.removeLast() }
     if name.hasPrefix("if ") { name.removeFirst(3) }
     if name.hasPrefix("port "), name.hasSuffix(" is in use") {
@@ -97,9 +97,9 @@ extension PreflightReport {
   }
 
   private static func detail(_ text: Substring) -> String {
-    let detail = ReportText.trimmed(text)
+    let detail = text.trimmed
     guard detail.hasPrefix("("), detail.hasSuffix(")") else { return detail }
-    return ReportText.trimmed(detail.dropFirst().dropLast())
+    return detail.dropFirst().dropLast().trimmed
   }
 }
 

@@ -64,7 +64,7 @@ package enum ZooKeeperResponse: Hashable, Sendable {
     var mode: Mode?
     var zxid = ""
     for line in ReportText.lines(record.text) {
-      let parts = line.split(separator: ":", maxSplits: 1).map(ReportText.trimmed)
+      let parts = line.split(separator: ":", maxSplits: 1).map(\.trimmed)
       guard parts.count == 2 else { continue }
       if parts[0] == "Mode" { mode = Mode(rawValue: parts[1]) }
       if parts[0] == "Zxid" { zxid = parts[1] }
@@ -80,14 +80,14 @@ package enum ZooKeeperResponse: Hashable, Sendable {
     } else if record.status == 124 || record.status == 137 {
       self = .unreachable("timed out")
     } else if !record.text.isEmpty {
-      self = .garbled(ReportText.trimmed(record.text).shortened(to: 80))
+      self = .garbled(record.text.trimmed.shortened(to: 80))
     } else if record.error.contains("refused") {
       self = .refused
     } else if record.error.isEmpty {
       self = .unreachable("connection closed without a response")
     } else {
       // The error looks like "bash: /dev/tcp/10.1.1.50/2181: No route to host".
-      let reason = record.error.split(separator: ":").last.map(ReportText.trimmed) ?? ""
+      let reason = record.error.split(separator: ":").last.map(\.trimmed) ?? ""
       self = .unreachable(reason)
     }
   }

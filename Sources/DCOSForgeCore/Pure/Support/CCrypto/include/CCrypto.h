@@ -43,3 +43,5 @@ enum { CCRYPTO_OTHER, CCRYPTO_CERTIFICATE, CCRYPTO_ALTERED, CCRYPTO_PKCS7, CCRYP
 // For a certificate, `expiry` gets its notAfter in seconds since 1970.
 CCRYPTO_MUST_USE int ccrypto_der_kind(const uint8_t *_Nullable bytes, size_t count,
                                       int64_t *_Nonnull expiry);
+
+CCRYPTO_MUST_USE bool ccrypto_is_rsa_public_pem(const char *_Nonnull text);

@@ -1,3 +1,5 @@
+import FoundationEssentials
+
 /// The content that a snapshot or a transaction gives a znode, reduced to the UUIDs in it. Marathon
 /// and dcos-commons store the UUID of each persistent volume that they know as plain text.
 struct ZnodeWrite {
@@ -20,20 +22,10 @@ extension ArraySlice<UInt8> {
     var rest = dropFirst(8)
     while let dash = rest.firstIndex(of: UInt8(ascii: "-")) {
       let candidate = self[(dash - 8)...].prefix(Self.uuidLength)
-      if candidate.isUUID { found.append(String(decoding: candidate, as: UTF8.self)) }
+      let text = String(decoding: candidate, as: UTF8.self)
+      if UUID(uuidString: text)?.uuidString.lowercased() == text { found.append(text) }
       rest = self[(dash + 1)...]
     }
     return found
-  }
-
-  private var isUUID: Bool {
-    count == Self.uuidLength
-      && enumerated().allSatisfy { offset, byte in
-        switch (offset, Unicode.Scalar(byte)) {
-        case (8, let scalar), (13, let scalar), (18, let scalar), (23, let scalar): scalar == "-"
-        case (_, "0"..."9"), (_, "a"..."f"): true
-        default: false
-        }
-      }
   }
 }

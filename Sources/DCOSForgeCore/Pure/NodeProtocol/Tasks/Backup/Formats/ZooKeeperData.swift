@@ -1,3 +1,5 @@
+import ForgeSupport
+
 /// A validator that reads ZooKeeper's data files as a starting server would. The rules follow
 /// `FileTxnSnapLog.restore` and `QuorumPeer.loadDataBase` of apache/zookeeper.
 package struct ZooKeeperData {
@@ -114,7 +116,7 @@ package struct ZooKeeperData {
     var least = last >> 32
     for name in Self.epochFiles {
       guard let bytes = epochs[name] else { continue }
-      guard let epoch = UInt64(ReportText.trimmed(String(decoding: bytes, as: UTF8.self))),
+      guard let epoch = UInt64(String(decoding: bytes, as: UTF8.self).trimmed),
         epoch >= least
       else { return "\(name) is invalid, or older than the data" }
       least = epoch

@@ -1,23 +1,11 @@
-/// The Adler-32 checksum of RFC 1950, which ZooKeeper uses.
-private struct Adler32 {
-  private var low: UInt64 = 1
-  private var high: UInt64 = 0
+import CZlib
 
-  var value: UInt64 { high << 16 | low }
-
-  mutating func update(_ bytes: ArraySlice<UInt8>) {
-    var rest = bytes
-    while !rest.isEmpty {
-      // Blocks of 1 MiB keep both sums within 64 bits, so the modulo is needed only once per block.
-      let block = rest.prefix(1 << 20)
-      for byte in block {
-        low &+= UInt64(byte)
-        high &+= low
-      }
-      low = low % 65521
-      high = high % 65521
-      rest = rest.dropFirst(block.count)
-    }
+extension ArraySlice<UInt8> {
+  /// Returns the Adler-32 checksum of RFC 1950, continuing that of the preceding bytes.
+  fileprivate func adler32(after sum: UInt = 1) -> UInt {
+    // zlib starts anew when it gets a null pointer, which an empty slice may have.
+    if isEmpty { return sum }
+    return unsafe withUnsafeBufferPointer { unsafe adler32_z(sum, $0.baseAddress, $0.count) }
   }
 }
 
@@ -28,7 +16,7 @@ struct ZooKeeperSnapshot {
 
   private(set) var head: [UInt8] = []
   private var trailer = Trailer(length: sealLength)
-  private var sum = Adler32()
+  private var sum: UInt = 1
   private(set) var tree = ZooKeeperTree()
 
   static func isSeal(_ bytes: [UInt8]) -> Bool {
@@ -38,7 +26,7 @@ struct ZooKeeperSnapshot {
   mutating func read(_ piece: ArraySlice<UInt8>, isLast: Bool) {
     head += piece.prefix(4 - head.count)
     let body = trailer.push(piece)
-    sum.update(body)
+    sum = body.adler32(after: sum)
     tree.read(body, isLast: isLast)
   }
 
@@ -51,7 +39,7 @@ struct ZooKeeperSnapshot {
   var hasUnknownLayout: Bool { hasValidChecksum && !tree.hasRoot && !tree.isComplete }
 
   private var hasValidChecksum: Bool {
-    hasMagic && isSealed && trailer.bytes.number(at: 0, count: 8) == sum.value
+    hasMagic && isSealed && trailer.bytes.number(at: 0, count: 8) == sum
   }
 }
 
@@ -106,11 +94,9 @@ struct ZooKeeperLog {
     }
     guard bytes.count > Self.prefixLength + length else { return nil }
     let transaction = bytes.dropFirst(Self.prefixLength).prefix(length)
-    var sum = Adler32()
-    sum.update(transaction)
     if bytes[transaction.endIndex] != UInt8(ascii: "B") {
       hasEnded = true
-    } else if sum.value != bytes.number(at: 0, count: 8) {
+    } else if transaction.adler32() != bytes.number(at: 0, count: 8) {
       hasEnded = true
       hasChecksumMismatch = true
     } else {

@@ -1,0 +1,5 @@
+import Algorithms
+
+extension StringProtocol {
+  package var trimmed: String { String(trimming(while: \.isWhitespace)) }
+}
