@@ -22,14 +22,14 @@ package struct Table {
     let columns = rows.map(\.count).max() ?? 0
     let widths: [Int] = (0..<columns).map { column in
       let cells = split.lazy.filter { $0.count > column }.flatMap { $0[column] }
-      return cells.map(\.count).max() ?? 0
+      return cells.map(\.terminalWidth).max() ?? 0
     }
     return split.flatMap { row -> [String] in
       let height = row.map(\.count).max() ?? 0
       return (0..<height).map { index in
         let cells = row.enumerated().map { (column, texts) -> String in
           let text = index < texts.count ? texts[index] : ""
-          let missing = rightAligned.contains(column) ? widths[column] - text.count : 0
+          let missing = rightAligned.contains(column) ? widths[column] - text.terminalWidth : 0
           let cell = String(repeating: " ", count: missing) + text
           return column == row.count - 1 ? cell : cell.padded(to: widths[column] + 2)
         }

@@ -122,7 +122,7 @@ extension String {
 
 extension String {
   package func padded(to width: Int) -> String {
-    self + String(repeating: " ", count: max(0, width - count))
+    self + String(repeating: " ", count: max(0, width - terminalWidth))
   }
 
   package func cut(to width: Int) -> String {
