@@ -93,6 +93,10 @@ extension SimulatedWorld {
       }
     case .generate(let wanted): generate(wanted, &taskSchedule, node)
     case .serve(let wanted):
+      // `serve.sh` records the checksums that releases up to 0.5.0 have left out.
+      if let generated = node.generated, !generated.files.coversPackages {
+        machines[disk]?.generated?.files = SimulatedCluster.servedFiles(of: generated.inputs)
+      }
       if node.generated == nil {
         taskSchedule.refusal = .noDirectory
       } else if !node.isSatisfied("docker:service") {
