@@ -16,6 +16,7 @@ struct Bench {
   let ring: KeyRing
   var spec: ClusterSpec
   var usesLayer = true
+  var isFromFile = false
   var image: SHA256Sum?
   /// The size of the DC/OS installer, in bytes.
   var installerSize: Int64?
@@ -44,6 +45,7 @@ struct Bench {
     if let installerSize { wanted = wanted.withInstaller(size: installerSize) }
     if let parameter { wanted = wanted.adding(parameter) }
     wanted.siteFiles = siteFiles
+    wanted.isFromFile = isFromFile
     for (file, reason) in missing { wanted.setMissing(file, reason) }
     return wanted
   }
