@@ -220,6 +220,32 @@ private struct StoredCluster: Sendable {
     #expect(stored.volumes == volumes)
   }
 
+  /// The seed image is the agent's, as 0.5.0 built it with xorriso from the recorded keys.
+  @Test func seedImageFromAnEarlierReleaseIdentifiesDisksThatHaveNoMetadata() async throws {
+    var stored = try StoredCluster(.v050)
+    let (path, agent, node) = (stored.scratch.file("seed.iso"), stored.agent, stored.spec.nodes[2])
+    let packed = Release.v050.url("seed.iso.gz").path
+    _ = try await LocalProgram.run(["/bin/sh", "-c", #"gzip -dc "$0" >"$1""#, packed, path])
+    let image = Array(try Data(contentsOf: URL(filePath: path)))
+    let seed = try #require(SeedIdentity(image: image))
+    let keys = try stored.wanted().keys
+    #expect(seed.address == node.address && seed.mac == "02:dc:0a:01:01:0d")
+    #expect(seed.hostKey == keys.hosts[node.name]?.key.publicBytes)
+    #expect(seed.userPublicLine == keys.userPublicLine)
+
+    try stored.cutPower()
+    stored.cluster.change { [pool = stored.record.pool.uuid] in
+      $0.domains[agent.uuid] = nil
+      $0.pools[pool]?.volumes[agent.disk.replacing(".qcow2", with: ".xml")] = nil
+      $0.pools[pool]?.volumes[agent.seed]?.content = image
+    }
+    stored.spec.nodes[2].address = Samples.address("10.1.1.99")
+    #expect(try stored.plan().refusals.map { $0.observed.contains("\(node.address)") } == [true])
+    stored.spec.nodes[2] = node
+    #expect(try stored.up() == .success)
+    #expect(stored.cluster.state.domains[agent.uuid]?.definition?.diskVolume == agent.disk)
+  }
+
   /// The guest identifies each disk by its serial number, which must not change.
   @Test(arguments: Release.sinceFormat3)
   func redefinedDomainFromAnEarlierReleaseKeepsItsDataDisks(_ release: Release) throws {

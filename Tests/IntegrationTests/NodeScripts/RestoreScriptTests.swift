@@ -8,6 +8,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
+@testable import ForgeTestSimulated
 
 /// Tests of the node script of `restore`, which `lab/run drill` runs on real ZooKeeper and etcd.
 @Suite(.limited(.io), .needs(.sandbox)) struct RestoreScriptTests {
@@ -263,23 +264,48 @@ import Testing
     #expect(node.read("var/lib/dcos/etcd/default.etcd/db") == "etcd\n")
   }
 
-  /// Release 52b4c04 writes a directory with one archive per node. The archives have no manifest,
-  /// and their dcos-version.json is a symbolic link.
-  @Test func backupInOldPerNodeFormatIsRestored() async throws {
-    try node.write(
-      "answers/packages", "/opt/mesosphere/packages/mesos--1\n/p/dcos-config--setup_1\n")
-    try node.remove(Self.later)
-    try await box.shell(
-      """
-      v=opt/mesosphere/etc/dcos-version.json; ln -sf /opt/mesosphere/packages/x/v.json $v; mkdir b
-      tar -czf b/lxzk01.tar.gz -C answers . -C .. var/lib/dcos/cluster-id $v
-      tar -czf b/lxzk02.tar.gz --exclude='myid*' -C answers . -C .. var/lib/dcos/cluster-id $v \\
-        \(BackupSandbox.zooKeeper)
-      cp b/lxzk02.tar.gz .\(RestoreRequest.archivePath)
-      """)
-    let archive = try await BackupArchive.read(node.root.path + "/b")
-    #expect(archive.path.hasSuffix("/lxzk02.tar.gz") && archive.stores == [.zooKeeper])
+  /// Verifies the directory that a release's upgrade saved, and uploads the archive with the data.
+  /// The release's own node script wrote each archive, in that release's test sandbox and from the
+  /// databases of ``BackupSandbox``. They are named as its upgrade names them.
+  private func uploadPreUpgradeBackup(of release: Release) async throws -> BackupArchive {
+    let backups = release.url("backups").path
+    let time = try #require(try FileManager.default.contentsOfDirectory(atPath: backups).first)
+    let archive = try await BackupArchive.read("\(backups)/\(time)")
+    #expect(archive.path.hasSuffix("/lxzk02.tar.gz") && archive.clusterID == "c")
     #expect(archive.unverified.isEmpty)
+    try await box.shell("cp '\(archive.path)' .\(RestoreRequest.archivePath)")
+    return archive
+  }
+
+  /// Returns the checksums of the files in ZooKeeper's directories, apart from the epochs.
+  private func zooKeeperFiles() throws -> [String: SHA256Sum] {
+    var sums: [String: SHA256Sum] = [:]
+    for directory in [BackupSandbox.snapshots, BackupSandbox.logs] {
+      for name in try box.names(in: directory) where name.contains(".") {
+        let file = node.root.appending(path: "\(directory)/\(name)")
+        sums[name] = SHA256Sum(hashing: Array(try Data(contentsOf: file)))
+      }
+    }
+    return sums
+  }
+
+  @Test func preUpgradeBackupOfRelease050IsRestored() async throws {
+    let archive = try await uploadPreUpgradeBackup(of: .v050)
+    #expect(archive.release == "2.2.1" && archive.hasOverlay)
+    #expect(archive.stores == [.zooKeeper, .users, .etcd])
+    let original = try zooKeeperFiles()
+    try await box.restore(.stage, .replace, .resume, .keys, .users)
+    #expect(stores == [nil, "CREATE old;", #"{"key":"old"}"#])
+    let restored = try zooKeeperFiles()
+    for name in ["snapshot.200000012", "log.200000001", "log.200000014"] {
+      #expect(try restored[name] == #require(original[name]))
+    }
+  }
+
+  /// The archives of 52b4c04 have no manifest, and their dcos-version.json is a symbolic link.
+  @Test func backupInOldPerNodeFormatIsRestored() async throws {
+    let archive = try await uploadPreUpgradeBackup(of: Release(description: "52b4c04"))
+    #expect(archive.stores == [.zooKeeper])
     var about = NodeDescription.Record(hostname: "", address: "")
     for (packages, fits) in [("mesos--1\ndcos-config--setup_2", true), ("mesos--2", false)] {
       about.packages = packages
@@ -289,9 +315,10 @@ import Testing
       #expect(archive.hasVersion(of: own) == fits)
     }
 
-    try node.write(Self.later, "new")
+    let original = try zooKeeperFiles().filter { !Self.later.hasSuffix($0.key) }
     try await box.restore(.stage, .replace, .resume) { $0.stores = archive.stores }
     #expect(stores == [nil, "new", #""key" new"#])
+    #expect(try zooKeeperFiles().filter { original[$0.key] != nil } == original)
   }
 
   @Test(arguments: [
