@@ -105,7 +105,7 @@ let modules: [Target] = [
   module(
     "Pure/Health",
     uses: ["ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol", algorithms]),
-  module("Pure/LibvirtXML", uses: ["ForgeModel"]),
+  module("Pure/LibvirtXML", uses: ["ForgeSupport", "ForgeModel"]),
   module(
     "Pure/Planning",
     uses: [

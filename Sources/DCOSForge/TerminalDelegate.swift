@@ -31,6 +31,15 @@ struct TerminalDelegate: RunDelegate {
     Console.standard.printNote(LossText(losses).planned.joined(separator: "\n"))
   }
 
+  func showUndoContinues() {
+    Console.standard.printNote("\nThe undo continues: starting the nodes on their old disks.")
+  }
+
+  func showResumption(_ remedy: Remedy) {
+    Console.standard.printNote(
+      "Stopped. To \(remedy.purpose): \(remedy.command?.description ?? "")")
+  }
+
   func confirm(_ plan: Plan) async throws(ForgeError) -> Approval {
     guard !confirmation.yes else { return .preapproved }
     view.showWarnings(of: plan)

@@ -3,6 +3,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeTestHypervisors
+@testable import ForgeTestSamples
 
 extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all)
@@ -26,10 +27,10 @@ extension HypervisorContractTests {
       }
       var metadata = domain.metadata
       metadata.generation = 7
-      metadata.pendingSnapshotRestore = "b-one"
+      metadata.record(.restoreBegun(snapshot: "b-one"))
       metadata.agentID = "a-S1"
       metadata.replacedDisk = "a1-1-0123abcd.qcow2"
-      metadata.volumeOwners = ["/prod/db", "/web"]
+      metadata.record(.volumesListed(owners: ["/prod/db", "/web"]))
       try await hypervisor.setMetadata(metadata, uuid: domain.uuid)
       #expect(try await world.record(domain.uuid)?.metadata == metadata)
       try await hypervisor.revertDomain(uuid: domain.uuid, to: "b-one")
@@ -52,7 +53,7 @@ extension HypervisorContractTests {
       let hypervisor = world.hypervisor
       try await world.createDomainPrerequisites()
       var domain = world.domain()
-      domain.metadata.pending = [.disks, .installation]
+      domain.metadata.reset(to: .installing, disks: .setUp)
       try await hypervisor.defineDomain(domain)
       try await hypervisor.createSnapshot("before", uuid: domain.uuid)
       #expect(try await world.record(domain.uuid)?.autostarts == false)

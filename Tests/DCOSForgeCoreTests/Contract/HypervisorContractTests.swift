@@ -130,9 +130,7 @@ import Testing
       try await world.hypervisor.setMetadata(metadata, uuid: wanted.uuid)
       #expect(try await world.record(wanted.uuid)?.metadata == metadata)
       try await world.hypervisor.startDomain(uuid: wanted.uuid)
-      metadata.hasCompletedFirstBoot = true
-      metadata.isLayerBuilder = true
-      metadata.awaitsQuorumVerification = true
+      metadata.reset(to: .buildingLayer, marks: [.quorum])
       for _ in 1...2 { try await world.hypervisor.setMetadata(metadata, uuid: wanted.uuid) }
       #expect(try await world.record(wanted.uuid)?.metadata == metadata)
       try await world.hypervisor.destroyDomain(uuid: wanted.uuid)

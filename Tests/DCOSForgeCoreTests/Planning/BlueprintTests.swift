@@ -83,13 +83,13 @@ import Testing
   ) {
     var wanted = Samples.wanted()
     let agent = Samples.name("lxb001")
-    var observed = Samples.complete(wanted).recordingWipe(of: [agent])
+    var observed = Samples.complete(wanted)
+    observed.only.domains[4].metadata?.reset(to: hasCompletedFirstBoot ? .installing : .firstBoot)
+    observed = observed.recordingWipe(of: [agent])
     wanted.keys.hosts[agent]?.generation = 2
     for master in 1...3 {
-      observed.only.domains[master].metadata?.awaitsQuorumVerification = !hadQuorum
+      observed.only.domains[master].metadata?.reset(marks: hadQuorum ? [] : [.quorum])
     }
-    observed.only.domains[4].metadata?.pending.insert(.installation)
-    observed.only.domains[4].metadata?.hasCompletedFirstBoot = hasCompletedFirstBoot
     observed.only.domains[4].metadata?.agentID = id
     let steps = Planner(wanted, observed: observed, wiped: [agent]).plan().steps.map(\.id)
     #expect(steps.contains(StepID(.remove, agent)))

@@ -97,9 +97,9 @@ import Testing
     spec.nodes[6].existing = ExistingMachine(hostKey: [])
     #expect(followers(plan(Samples.empty, wanted: Samples.wanted(spec))) == 2)
     var kept = Samples.complete { $0.role.isAgent ? .notRunning : nil }
-    for index in 4...6 { kept.only.domains[index].metadata?.pending = [.installation] }
+    for index in 4...6 { kept.only.domains[index].metadata?.reset(to: .installing) }
     #expect(followers(plan(kept)) == 0)
-    kept.only.domains[6].metadata?.keptSerials = ["data"]
+    kept.only.domains[6].metadata?.reset(to: .installing, keptSerials: ["data"])
     #expect(followers(plan(kept)) == 2)
   }
 
@@ -134,7 +134,7 @@ import Testing
   @Test func quorumVerificationIsPlannedWhileAnyMasterHasNotPassedIt() {
     var observed = Samples.complete()
     #expect(step(plan(observed), .quorum) == nil)
-    observed.only.domains[2].metadata?.awaitsQuorumVerification = true
+    observed.only.domains[2].metadata?.reset(marks: [.quorum])
     #expect(plan(observed).steps.map(\.id.kind) == [.quorum, .health])
   }
 
@@ -142,9 +142,9 @@ import Testing
     let blueprint = Blueprint(Samples.wanted())
     var domains = Samples.complete().domains
     #expect(blueprint.mayHaveFormedEnsemble(among: domains, volumes: []))
-    for index in 1...3 { domains[index].metadata?.awaitsQuorumVerification = true }
+    for index in 1...3 { domains[index].metadata?.reset(marks: [.quorum]) }
     #expect(!blueprint.mayHaveFormedEnsemble(among: domains, volumes: []))
-    domains[3].metadata?.awaitsQuorumVerification = false
+    domains[3].metadata?.record(.quorumVerified)
     #expect(blueprint.mayHaveFormedEnsemble(among: domains, volumes: []))
     domains.remove(at: 3)
     #expect(!blueprint.mayHaveFormedEnsemble(among: domains, volumes: Samples.volumes("lxb001")))
@@ -179,7 +179,7 @@ import Testing
         "start lxb002", "reachable lxb002", "filter lxb002", "health",
       ])
     #expect(plan.steps[0].reason == "VM is shut off")
-    observed.only.domains[5].metadata?.pending = [.installation]
+    observed.only.domains[5].metadata?.reset(to: .installing)
     #expect(step(self.plan(observed), .machine, "lxb002") != nil)
     #expect(step(self.plan(observed), .installAgent, "lxb002") != nil)
   }
@@ -190,7 +190,7 @@ import Testing
   func vmInterruptedDuringItsFirstBootIsRecreated(_ state: DomainRecord.State) throws {
     var observed = Samples.complete()
     observed.only.domains[5].state = state
-    observed.only.domains[5].metadata?.hasCompletedFirstBoot = false
+    observed.only.domains[5].metadata?.reset(to: .firstBoot)
     observed.nodes[Samples.name("lxb002")] = nil
     let disk = observed.only.domains[5].diskName
     observed.only.poolContents?.volumes.removeAll { Blueprint.isBaseImage($0) || $0 == disk }
@@ -205,9 +205,9 @@ import Testing
   /// interrupted first boot. The VM would then be recreated, and the installation lost.
   @Test func planWaitsForSSHOnAnInstalledVMWhoseFirstBootIsNotMarkedAsComplete() throws {
     var observed = Samples.complete()
-    observed.only.domains[5].metadata?.hasCompletedFirstBoot = false
+    observed.only.domains[5].metadata?.reset(to: .firstBoot)
     let plan = self.plan(observed)
-    #expect(plan.steps.map(\.id) == [StepID(.reachable, Samples.name("lxb002")), StepID(.health)])
+    #expect(plan.steps.map(\.id.description) == ["reachable lxb002", "health", "trial"])
   }
 
   @Test func planWaitsForAnUnreachableNodeInsteadOfRecreatingItsVM() throws {

@@ -65,7 +65,7 @@ extension StepCatalogTests {
     recovered.installer.recoveredVersion = spec.dcos.version
     var unknown = stopped
     for index in spec.nodes.indices {
-      unknown.only.domains[index].metadata?.pending = [.installation]
+      unknown.only.domains[index].metadata?.reset(to: .installing)
     }
     let agent = [Samples.name("lxb001")]
     var masterOff = Samples.complete()
@@ -84,7 +84,7 @@ extension StepCatalogTests {
       )
     }
     var reimaging = Samples.complete()
-    reimaging.only.domains[4].metadata?.pending = [.reimage]
+    reimaging.only.domains[4].metadata?.reset(reimage: .agreed)
     let undoing = [(Samples.spec, Samples.plan(.undoWipe(agent), on: reimaging))]
     let wipes = erasing + markingGone + undoing
     return scripted + wipes + dayTwoPlans + removalPlans + layerPlans + [
@@ -124,7 +124,7 @@ extension StepCatalogTests {
     var crowded = Samples.spec(on: 2)
     crowded.parallel.preparations = 1
     var outdated = observed
-    outdated.only.domains[5].metadata?.pending = [.reactivation]
+    outdated.only.domains[5].metadata?.record(.drained)
     for case (let name, .facts(var facts)) in observed.nodes {
       facts.filter = FilterReport(.loaded(digest: "old"), isInUse: true)
       outdated.nodes[name] = .facts(facts)
@@ -141,7 +141,7 @@ extension StepCatalogTests {
   /// A plan that resumes replacing a system disk after the hypervisor lost its pool and network.
   private var reimagePlan: (spec: ClusterSpec, plan: Plan) {
     var observed = Samples.complete()
-    observed.only.domains[4].metadata?.pending = [.reimage]
+    observed.only.domains[4].metadata?.reset(reimage: .agreed)
     observed.only.networks = []
     observed.only.pools = []
     observed.only.poolContents = nil
@@ -181,7 +181,7 @@ extension StepCatalogTests {
     var observed = Samples.complete(wanted).recordingWipe(of: lost)
     for name in lost { wanted.keys.hosts[name]?.generation = 2 }
     for index in observed.only.domains.indices { observed.only.domains[index].state = .shutoff }
-    observed.only.domains[4].metadata?.pending = [.reactivation]
+    observed.only.domains[4].metadata?.record(.drained)
     observed.nodes = [:]
     return (spec, Planner(wanted, observed: observed, Request(.repair())).plan())
   }
@@ -196,7 +196,7 @@ extension StepCatalogTests {
     var resized = Samples.wanted()
     var failed = Samples.complete()
     resized.spec.nodes[5].size.memory = .gibibytes(9)
-    failed.only.domains[4].metadata?.pending = [.rejoin, .disks, .reactivation]
+    failed.only.domains[4].metadata?.reset(disks: .setUp, marks: [.rejoin, .reactivation])
     for index in [1, 4] {
       failed.only.domains[index].state = .shutoff
       failed.nodes[Samples.spec.nodes[index].name] = nil
@@ -208,7 +208,7 @@ extension StepCatalogTests {
     copy.recipients = [Samples.name("lxzk02")]
     let mesos = [copy, Problem(.agentGone, on: Samples.name("lxb001"), seen: "", .reregister)]
     var unfinished = Samples.complete()
-    unfinished.only.domains[4].metadata?.pending = [.installation]
+    unfinished.only.domains[4].metadata?.reset(to: .installing)
     var full = Samples.complete()
     full.only.keptDisks = [kept]
     full.only.snapshots = full.domains.map { .init(domain: $0.uuid, name: "a", made: 1, disks: []) }
@@ -257,16 +257,17 @@ extension StepCatalogTests {
     var paused = complete
     for index in paused.only.domains.indices {
       paused.only.domains[index].state = .paused
-      paused.only.domains[index].metadata?.pending = [.disks, .reactivation]
+      paused.only.domains[index].metadata?.reset(disks: .setUp, marks: [.reactivation])
     }
     paused.nodes = [:]
     paused.only.networks = []
     paused.only.pools = []
     paused.only.poolContents = nil
     paused.only.domains[4].metadata?.parts[.attributes] = "rack:r1"
-    paused.only.domains[4].metadata?.pending.insert(.recovery)
+    paused.only.domains[4].metadata?.reset(
+      reimage: .recovering, disks: .setUp, marks: [.reactivation])
     var drained = complete
-    drained.only.domains[4].metadata?.pending = [.reactivation]
+    drained.only.domains[4].metadata?.record(.drained)
     let problems = [Problem.Resolution.stepClock, .resync, .repairEpoch].map {
       Problem(.unhealthy, on: Samples.name("lxzk01"), seen: "", $0)
     }

@@ -178,7 +178,7 @@ import Testing
     let event = try Self.agentInstallation(world)
     #expect(state.open(["seen"], world) == nil)
     let second = try uuid("lxzk02")
-    world.domains[second]?.record.metadata?.awaitsQuorumVerification = true
+    world.domains[second]?.record.metadata?.reset(marks: [.quorum])
     #expect(state.evaluate(event, world)?.hasSuffix("lxzk02 is marked as unverified") == true)
   }
 

@@ -165,6 +165,14 @@ extension ForbiddenCode {
         && !$0.path.hasPrefix(core + "Operations/ClusterAccess/LossGate")
     }, exceptions: [])
 
+  /// The rule that `MetadataWriter` stores a VM's metadata, so that the pool's copy follows.
+  static let metadata = ForbiddenCode(
+    code: [".setMetadata(", "metadataXML("],
+    covers: {
+      $0.isUnder("Sources") && !["Libvirt", "LibvirtXML", "World"].contains($0.directory)
+        && $0.path != core + "Operations/ClusterAccess/MetadataWriter.swift"
+    }, exceptions: [])
+
   /// The rule that programs start through `Configuration.program`, which chooses their environment.
   static let programs = ForbiddenCode(
     code: [

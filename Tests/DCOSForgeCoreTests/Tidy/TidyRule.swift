@@ -18,6 +18,7 @@ struct TidyRule: Sendable, CustomTestStringConvertible {
     TidyRule(name: "all output leaves through the console") {
       ForbiddenCode.output.findings(in: $0)
     },
+    TidyRule(name: "one writer stores the metadata") { ForbiddenCode.metadata.findings(in: $0) },
     TidyRule(name: "destructive calls go through the loss gate") {
       ForbiddenCode.destructive.findings(in: $0)
     },

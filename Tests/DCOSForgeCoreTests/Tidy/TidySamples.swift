@@ -47,6 +47,10 @@ extension TidySample {
         "Sources/A.swift": "OutputQueue.standard.finish()\n// fputs(", "Tests/A.swift": "puts(a)",
       ]),
     TidySample(
+      rule: "one writer stores the metadata",
+      planted: ["Sources/A.swift": "host.setMetadata(a, uuid: b)"],
+      found: ["Sources/A.swift:1: .setMetadata("], clean: ["Sources/A.swift": "writer.write(a)"]),
+    TidySample(
       rule: "destructive calls go through the loss gate",
       planted: ["Sources/A.swift": "host.deleteVolume(a, in: b)"],
       found: ["Sources/A.swift:1: .deleteVolume("],

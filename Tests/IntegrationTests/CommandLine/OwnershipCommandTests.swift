@@ -16,7 +16,7 @@ import Testing
     let blueprint = Blueprint(Samples.wanted())
     let domains = Samples.spec.nodes.map { node in
       var metadata = blueprint.metadata(node)
-      metadata.hasCompletedFirstBoot = true
+      metadata.record(.loggedIn)
       let xml = DomainXML.metadataXML(metadata).replacing(/<(\/?)/) { "<\($0.1)f:" }
         .replacing("<f:node ", with: "<f:node xmlns:f='urn:dcosforge:mark:1' ")
       return """

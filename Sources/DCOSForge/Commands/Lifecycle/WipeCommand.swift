@@ -100,18 +100,10 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
     }
     let goneAgents = Locked<[String]>([])
     try await change(session, as: .wipe, confirmation) { session, delegate in
-      let workflow = try await Workflow(request, session.wanted(), context: delegate.view.context)
-      if undo {
-        let report = try await workflow.undoWipe(delegate: delegate) {
-          Console.standard.printNote("\nThe undo continues: starting the nodes on their old disks.")
-        }
-        goneAgents.withLock { $0 = report.plan.goneAgents.map(Plan.warning) }
-        return report.status
-      }
-      guard keepDataDisks else { return try await workflow.run(delegate: delegate).status }
-      return try await workflow.runAgentByAgent(delegate: delegate) {
-        Console.standard.printNote("Stopped. To \($0.purpose): \($0.command?.description ?? "")")
-      }?.status ?? .success
+      let report = try await Workflow(request, session.wanted(), context: delegate.view.context)
+        .run(delegate: delegate)
+      goneAgents.withLock { $0 = report.plan.goneAgents.map(Plan.warning) }
+      return report.status
     }
     if case let refused = goneAgents.withLock(\.self), !refused.isEmpty {
       for warning in refused {

@@ -32,7 +32,7 @@ extension HealthReader {
     let members = metadata.filter { $0.role != .bootstrap }
     let last = members.contains(where: \.role.isAgent) ? members.filter(\.role.isAgent) : members
     if Set(metadata.map(\.generation)).count == 1 {
-      health.isNew = last.allSatisfy { $0.pending.contains(.installation) }
+      health.isNew = last.allSatisfy { $0.awaitsInstallation }
     }
   }
 

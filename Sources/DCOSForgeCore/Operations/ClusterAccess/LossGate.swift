@@ -65,6 +65,22 @@ package final class LossGate: Sendable {
     )
   }
 
+  package func upload(_ bytes: [UInt8], as name: String, on host: String) async throws(ForgeError) {
+    let volume = VolumeDefinition(
+      name: name, capacity: ByteCount(bytes: Int64(bytes.count)), format: .raw)
+    try await upload(volume, on: host, from: .bytes(bytes)) { _ in }
+  }
+
+  /// Uploads a volume to the cluster's pool, replacing any volume of the same name.
+  package func upload(
+    _ volume: VolumeDefinition, on host: String, from content: ByteSource,
+    progress: @escaping @Sendable (Int64) -> Void
+  ) async throws(ForgeError) {
+    try await erase(VolumeID(volume.name, in: identity.poolName, on: host))
+    try await context.hypervisors.named(host).uploadVolume(
+      volume, in: identity.poolName, from: content, progress: progress)
+  }
+
   // MARK: VMs
 
   /// Returns what stopping a VM loses: its running state, and devices attached only until it stops.
@@ -191,6 +207,6 @@ package final class LossGate: Sendable {
 extension DomainRecord {
   /// Whether the VM has no data to keep, because it was never reachable or only builds a layer.
   fileprivate var isBlank: Bool {
-    metadata.map { !$0.hasCompletedFirstBoot || $0.isLayerBuilder } ?? false
+    metadata?.hasCompletedFirstBoot == false
   }
 }

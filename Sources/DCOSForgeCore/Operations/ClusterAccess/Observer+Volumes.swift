@@ -14,7 +14,7 @@ extension Observer {
       nodes.contains(metadata.node) && record.state == .running && !metadata.hasNeverJoined
     }
     let unfinished = Set(
-      running.map(\.metadata).filter { $0.pending.contains(.installation) }.map(\.node))
+      running.map(\.metadata).filter { $0.awaitsInstallation }.map(\.node))
     let asked = running.compactMap { spec.node($0.metadata.node) }
       .filter { $0.role.isAgent || unfinished.contains($0.name) }
     let mesos = MesosClient(spec, connections: connections)

@@ -79,7 +79,7 @@ package struct Observer: Sendable {
     let vmMetadata = blueprint.identity.owned(among: observed.domains).filter { record, metadata in
       record.state == .running && !observed.uninspected.contains(metadata.node)
         && (blueprint.request.reimaging.contains(metadata.node)
-          || metadata.pending.contains(.reimage))
+          || metadata.awaitsNewSystemDisk)
     }.map(\.metadata)
     guard !vmMetadata.isEmpty else { return [:] }
     let mounts = Dictionary(vmMetadata.map { ($0.node, $0.dataDisks.map(\.mount)) }) { first, _ in
@@ -123,7 +123,7 @@ package struct Observer: Sendable {
     guard
       blueprint.wanted.spec.network.mode == .bridge
         || vmMetadata.contains(where: {
-          $0.hasCompletedFirstBoot && !$0.pending.contains(.installation)
+          $0.hasCompletedFirstBoot && !$0.awaitsInstallation
         })
     else { return [] }
     let answers = await connections.onEach(missing) { (node) async throws(ForgeError) in

@@ -14,6 +14,12 @@ package struct RunReport: Sendable {
   /// The result of the run's health check, only if it found all nodes healthy.
   package var health: ClusterHealth?
 
+  package init(plan: Plan, records: [StepRecord] = [], elapsed: Duration = .zero) {
+    self.plan = plan
+    self.records = records
+    self.elapsed = elapsed
+  }
+
   /// Throws if the run was interrupted or a step failed, for commands that report only one error.
   package func check() throws(ForgeError) {
     if status == .interrupted { throw .stopped }

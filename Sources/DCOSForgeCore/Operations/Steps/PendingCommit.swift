@@ -1,3 +1,4 @@
+import ForgeClusterAccess
 import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
@@ -33,7 +34,9 @@ package final class PendingCommit: Sendable {
     let group = (own.role == .master ? context.spec.nodes(.master) : [own]).filter {
       wipe.generations[$0.name] != nil
     }
-    try await context.machines.updateMetadata(of: group) { $0 = commit.applied(to: $0) ?? $0 }
+    try await context.machines.updateMetadata(of: group) { (metadata) throws(ForgeError) in
+      if let event = commit.event(for: metadata.node) { try metadata.apply(event) }
+    }
     try held.withLock { (held) throws(ForgeError) in
       guard !held.contains(node) else { return }
       let names = group.map(\.name)
@@ -45,18 +48,19 @@ package final class PendingCommit: Sendable {
   /// Records in every VM's metadata that a snapshot restore has begun, or is abandoned.
   func recordRestore(_ context: StepContext) async throws(ForgeError) {
     guard let commit else { return }
-    let hypervisors = context.forge.hypervisors
-    let vms = context.blueprint.identity.owned(among: try await hypervisors.domains())
-    func write(_ change: (VMMetadata) -> VMMetadata?) async throws(ForgeError) {
+    let writer = context.machines.writer
+    let vms = context.blueprint.identity.owned(among: try await context.forge.hypervisors.domains())
+    do throws(ForgeError) {
       for (record, old) in vms {
-        guard let metadata = change(old) else { continue }
-        try await hypervisors.named(record.hypervisor).setMetadata(metadata, uuid: record.uuid)
+        var metadata = old
+        if let event = commit.event(for: metadata.node) { try metadata.apply(event) }
+        if metadata != old { try await writer.write(metadata, to: record) }
       }
-    }
-    do throws(ForgeError) { try await write(commit.applied) } catch {
+    } catch {
       // No disk has changed yet, so each VM gets its old metadata back, with any earlier restore
       // that was pending in it.
-      if case .restore = commit { try? await write { $0 } }
+      guard case .restore = commit else { throw error }
+      for (record, old) in vms where (try? await writer.write(old, to: record)) == nil { break }
       throw error
     }
   }

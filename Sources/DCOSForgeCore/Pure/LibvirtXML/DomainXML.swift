@@ -3,7 +3,7 @@ import FoundationXML
 
 /// The XML of libvirt domains (`https://libvirt.org/formatdomain.html`).
 package enum DomainXML {
-  package static let namespace = "urn:dcosforge:mark:1"
+  package static let namespace = VMMetadata.namespace
   package static let prefix = "dcosforge"
 
   /// The paths of a domain's volumes on the hypervisor host. Disks are attached as files, because
@@ -158,101 +158,6 @@ package enum DomainXML {
         log.map { XMLElement("log", ["file": $0, "append": "on"]) },
         XMLElement("target", ["port": "0"]),
       ])
-  }
-
-  // MARK: metadata
-
-  /// Returns the metadata element without its namespace, which libvirt adds itself.
-  package static func metadataXML(_ metadata: VMMetadata) -> String {
-    element(metadata, prefix: "").rendered
-  }
-
-  static func metadataElement(_ metadata: VMMetadata) -> XMLElement {
-    let element = element(metadata, prefix: prefix + ":")
-    element.add("xmlns:\(prefix)", namespace)
-    return element
-  }
-
-  private static func element(_ metadata: VMMetadata, prefix: String) -> XMLElement {
-    let keys = metadata.keyLabels.joined(separator: "\n")
-    let element = XMLElement(
-      prefix + "node",
-      [
-        "cluster": metadata.cluster, "node": metadata.node.description,
-        "role": metadata.role.rawValue, "address": metadata.address.description,
-        "generation": String(metadata.generation),
-        "answered": metadata.hasCompletedFirstBoot ? "yes" : "no",
-      ],
-      MachinePart.allCases.map { part in
-        metadata.parts[part].map { XMLElement(prefix + part.rawValue, text: $0) }
-      } + [keys.isEmpty ? nil : XMLElement(prefix + "authorized-keys", text: keys)])
-    if metadata.isLayerBuilder { element.add("prepares-layer", "yes") }
-    if !metadata.pending.isEmpty {
-      element.add("pending", metadata.pending.map(\.rawValue).sorted().joined(separator: " "))
-    }
-    if !metadata.keptSerials.isEmpty {
-      element.add("kept-disks", metadata.keptSerials.joined(separator: " "))
-    }
-    if !metadata.revokedKeys.isEmpty {
-      element.add("revoked-keys", metadata.revokedKeys.sorted().joined(separator: " "))
-    }
-    if !metadata.userKeys.isEmpty {
-      element.add("user-keys", metadata.userKeys.joined(separator: ","))
-    }
-    if let key = metadata.nextHostKey { element.add("next-host-key", key) }
-    if metadata.isFromFile { element.add("source", "file") }
-    if let id = metadata.clusterID { element.add("cluster-id", id) }
-    if metadata.awaitsQuorumVerification { element.add("proved", "no") }
-    if let snapshot = metadata.pendingSnapshotRestore { element.add("awaits-snapshot", snapshot) }
-    if let id = metadata.agentID { element.add("agent-id", id) }
-    if let disk = metadata.replacedDisk { element.add("replaces", disk) }
-    if let owners = metadata.volumeOwners {
-      element.add("volumes-of", owners.joined(separator: " "))
-    }
-    return element
-  }
-
-  package static func metadata(in xml: String) -> VMMetadata? {
-    XMLTree(xml).flatMap(metadata(of:))
-  }
-
-  static func metadata(of root: XMLTree) -> VMMetadata? {
-    guard root.localName == "node",
-      let cluster = root["cluster"],
-      let node = root["node"].flatMap({ NodeName($0) }),
-      let role = root["role"].flatMap({ NodeRole(rawValue: $0) }),
-      let address = root["address"].flatMap({ IPv4Address($0) }),
-      let generation = root.number("generation", in: VMMetadata.generations)
-    else { return nil }
-    var parts: [MachinePart: String] = [:]
-    for part in MachinePart.allCases {
-      parts[part] = root.first(localName: part.rawValue)?.text
-    }
-    var metadata = VMMetadata(
-      cluster: cluster, node: node, role: role, address: address, generation: generation,
-      parts: parts)
-    metadata.hasCompletedFirstBoot = root["answered"] != "no"
-    metadata.isLayerBuilder = root["prepares-layer"] == "yes"
-    metadata.keptSerials = root["kept-disks"]?.split(separator: " ").map(String.init) ?? []
-    metadata.isFromFile = root["source"] == "file"
-    metadata.clusterID = root["cluster-id"]
-    metadata.awaitsQuorumVerification = root["proved"] == "no"
-    metadata.pendingSnapshotRestore = root["awaits-snapshot"]
-    metadata.agentID = root["agent-id"].flatMap { VMMetadata.isAgentID($0) ? $0 : nil }
-    metadata.replacedDisk = root["replaces"]
-    metadata.volumeOwners = root["volumes-of"]?.split(separator: " ").map(String.init)
-    let keys = root.first(localName: "authorized-keys")?.text ?? ""
-    metadata.keyLabels = keys.split(separator: "\n").map(String.init)
-    metadata.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])
-    metadata.userKeys = (root["user-keys"] ?? "").split(separator: ",").map(String.init)
-      .filter { HostKey.publicKey(inLine: $0) != nil && !$0.contains(where: \.isNewline) }
-    metadata.nextHostKey = root["next-host-key"]
-    let pending = root["pending"]?.split(separator: " ") ?? []
-    metadata.pending = Set(pending.compactMap { VMMetadata.PendingWork(rawValue: String($0)) })
-    // dcosforge up to 0.3.0 writes the single flag `wipe` for both `replacement` and `wiping`,
-    // and erases the disks of any VM that has that flag.
-    if pending.contains("wipe") { metadata.pending.formUnion([.replacement, .wiping]) }
-    return metadata
   }
 
   /// The namespace of the metadata element that records a shutdown request for a running guest.

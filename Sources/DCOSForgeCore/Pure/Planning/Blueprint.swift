@@ -116,15 +116,13 @@ package final class Blueprint: Sendable {
     var metadata = VMMetadata(
       cluster: spec.name, node: node.name, role: node.role, address: node.address,
       generation: generation(node), parts: parts(node))
-    metadata.awaitsQuorumVerification = node.role == .master
     metadata.keyLabels = keyLabels
     metadata.revokedKeys = wanted.revocations.revoked
     metadata.userKeys = recordedUserKeys
     metadata.isFromFile = wanted.isFromFile
     metadata.clusterID = spec.id
-    metadata.pending = node.size.dataDisks.isEmpty ? [.installation] : [.installation, .disks]
     metadata.replacedDisk = replacement.disks[node.name]
-    if metadata.replacedDisk != nil { metadata.pending.insert(.blank) }
+    metadata.lifecycle = VMLifecycle(creating: node, replacesVM: metadata.replacedDisk != nil)
     return metadata
   }
 
@@ -299,7 +297,7 @@ package enum MachineTransition: Hashable, Sendable {
     where metadata.generation < wanted.generation && metadata.isPendingReplacement:
       self = .replace(record)
     case .ours(let record, let metadata)
-    where metadata.pending.contains(.reimage)
+    where metadata.awaitsNewSystemDisk
       || metadata.isReimaging && record.disposableDiskReason != nil:
       let needsKeys = record.disposableDiskReason == nil || metadata.generation != wanted.generation
       let changes = metadata.changes(preventingReimageTo: wanted).filter {
@@ -312,7 +310,7 @@ package enum MachineTransition: Hashable, Sendable {
         return
       }
       let isAssumed =
-        metadata.pending.contains(.verification) && metadata.generation == wanted.generation
+        metadata.has(.verification) && metadata.generation == wanted.generation
       let changes = MachineChange.changes(from: metadata, to: wanted).filter {
         $0.need != .live && (!isAssumed || $0.part != .hostKey)
       }
@@ -356,7 +354,7 @@ extension DomainRecord {
   package var disposableDiskReason: String? {
     guard let metadata else { return nil }
     if metadata.isLayerBuilder { return "prepared layer build was not finished" }
-    if metadata.pending.isSuperset(of: [.reimage, .recovery]) { return "reimage was interrupted" }
+    if metadata.lifecycle.reimage == .erasing { return "reimage was interrupted" }
     let wasFirstBootInterrupted =
       !metadata.hasCompletedFirstBoot && (state == .shutoff || state == .crashed)
     return wasFirstBootInterrupted ? "first boot was interrupted" : nil

@@ -10,21 +10,12 @@ package enum Commit: Hashable, Sendable {
   case restore(snapshot: String)
   case abandonRestore(snapshot: String)
 
-  package func applied(to metadata: VMMetadata) -> VMMetadata? {
-    var metadata = metadata
+  package func event(for node: NodeName) -> VMLifecycle.Event? {
     switch self {
-    case .wipe(let wipe):
-      guard let states = wipe.states[metadata.node] else { return nil }
-      let owners = wipe.volumeOwners[metadata.node] ?? metadata.volumeOwners
-      metadata.cancelReplacement()
-      metadata.pending.formUnion(states)
-      metadata.volumeOwners = owners
-    case .restore(let snapshot): metadata.pendingSnapshotRestore = snapshot
-    case .abandonRestore(let snapshot):
-      guard metadata.pendingSnapshotRestore == snapshot else { return nil }
-      metadata.pendingSnapshotRestore = nil
+    case .wipe(let wipe): wipe.events[node]
+    case .restore(let snapshot): .restoreBegun(snapshot: snapshot)
+    case .abandonRestore(let snapshot): .restoreAbandoned(snapshot: snapshot)
     }
-    return metadata
   }
 }
 
@@ -38,8 +29,7 @@ package struct WipeCommit: Hashable, Sendable {
   package private(set) var generations: [NodeName: Int] = [:]
   /// The masters that have no data that the wipe could lose.
   package let mastersWithoutData: Set<NodeName>
-  fileprivate private(set) var states: [NodeName: Set<VMMetadata.PendingWork>] = [:]
-  fileprivate private(set) var volumeOwners: [NodeName: [String]] = [:]
+  fileprivate private(set) var events: [NodeName: VMLifecycle.Event] = [:]
 
   /// Creates the decision for a wipe, or returns nil if it is already recorded for all its nodes.
   package init?(
@@ -62,29 +52,24 @@ package struct WipeCommit: Hashable, Sendable {
         (isLost || !inventory.hasObjects)
           && !found.contains { $0 == master.name && $1 > inventory.blueprint.generation(master) }
       case (.remake, _): true
-      case (.replace(let vm), _) where vm.metadata?.pending.contains(.uninstalled) == true: true
+      case (.replace(let vm), _) where vm.metadata?.lifecycle.replacement?.wasUninstalled == true:
+        true
       case (_, .facts(let facts)): !facts.dcos.isFinished
       default: isLost
       }
     }
     mastersWithoutData = Set(empty.map(\.name))
-    var shared: Set<VMMetadata.PendingWork> = [.replacement]
-    if request.command == .wipe { shared.insert(.wiping) }
-    if masters.contains(where: { !replacement.nodes.contains($0.name) }) {
-      shared.insert(.mastersStay)
-    }
+    var facts = VMLifecycle.Replacement()
+    facts.isWipe = request.command == .wipe
+    facts.leavesMasters = masters.contains { !replacement.nodes.contains($0.name) }
     let volumes = VolumeLosses(inventory: inventory, observed: observed)
     for name in nodes {
       generations[name] = wanted.keys.hosts[name]?.generation ?? 1
-      states[name] = shared
       guard let vm = inventory.vm(of: name) else { continue }
-      if mastersWithoutData.contains(name) || observed.hasNeverJoined(vm.metadata) {
-        states[name]?.insert(.uninstalled)
-      }
-      if inventory.storage(of: vm).system.presence == .missing {
-        states[name]?.insert(.missingDisk)
-      }
-      volumeOwners[name] = volumes.volumes(on: vm)?.owners ?? vm.metadata.volumeOwners
+      facts.wasUninstalled =
+        mastersWithoutData.contains(name) || observed.hasNeverJoined(vm.metadata)
+      facts.lackedSystemDisk = inventory.storage(of: vm).system.presence == .missing
+      events[name] = .replacementAgreed(facts, volumeOwners: volumes.volumes(on: vm)?.owners)
     }
     generations.merge(found.filter { nodes.contains($0.0) }, uniquingKeysWith: max)
   }
@@ -99,8 +84,8 @@ package struct WipeCommit: Hashable, Sendable {
     let own = Set(ClusterIdentity(wanted.spec).owned(among: observed.domains).map(\.record.uuid))
     for (name, hypervisor) in observed.hypervisors {
       for (index, record) in hypervisor.domains.enumerated() where own.contains(record.uuid) {
-        observed.hypervisors[name]?.domains[index].metadata =
-          record.metadata.flatMap(Commit.wipe(self).applied) ?? record.metadata
+        guard let event = record.metadata.flatMap({ events[$0.node] }) else { continue }
+        try? observed.hypervisors[name]?.domains[index].metadata?.apply(event)
       }
     }
   }

@@ -148,7 +148,7 @@ struct ConvergencePlanner {
     // health check and another master may have failed unnoticed.
     let masters = selected.filter {
       machines.removals.needsQuorumGuard($0)
-        && $0.vm?.metadata.pending.contains(.uninstalled) == false
+        && $0.vm.map { $0.metadata.lifecycle.replacement?.wasUninstalled != true } == true
     }
     steps += erasure.steps(
       selected, requiring: steps.withoutLayers, guarding: masters.map(\.node.name))

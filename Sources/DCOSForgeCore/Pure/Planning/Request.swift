@@ -99,6 +99,24 @@ package struct Request: Hashable, Sendable {
     if case .repair(.machines(let nodes)) = action { nodes } else { [] }
   }
 
+  /// Returns the requests that carry out this one, in order, once its plan is confirmed. Each is
+  /// planned when the one before has succeeded.
+  package func parts(of plan: Plan, vms: [VMMetadata]) -> [Request] {
+    switch action {
+    case .reimage(let agents):
+      // An agent that an earlier run left unfinished goes first, so that only one is ever down.
+      let begun = Set(vms.filter(\.isReimaging).map(\.node))
+      return (agents.filter(begun.contains) + agents.filter { !begun.contains($0) }).map {
+        with(action: .reimage([$0]))
+      }
+    case .undoWipe(let nodes):
+      let returning = Set(plan.steps.compactMap(\.id.node)).union(plan.restoredGenerations.keys)
+      let start = Action.up(.machines(of: nodes.filter(returning.contains)))
+      return [self, Request(start, usesPreparedLayer: false)]
+    default: return [self]
+    }
+  }
+
   var wiping: [NodeName] { if case .wipe(let nodes, _) = action { nodes } else { [] } }
 
   /// Returns whether the node's old disks are erased. A replacement by `up` or `repair` keeps them.

@@ -291,7 +291,7 @@ struct SimulationDriver {
     let command = "wipe \(names.map(\.description).joined(separator: " ")) --keep-data-disks"
     run(command, .reimage(Set(names)), scenario.interruption) { context in
       try await Workflow(Request(.reimage(names)), wanted, context: context)
-        .runAgentByAgent(delegate: delegate)
+        .run(delegate: delegate)
     }
     if scenario.faults.faults.isEmpty, scenario.interruption == nil { expectLastCommandSucceeded() }
   }

@@ -4,6 +4,7 @@ import Testing
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeKeys
+@testable import ForgeLibvirtXML
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
@@ -47,7 +48,14 @@ import Testing
     }
     let report = try bench.adopt(new, as: bench.operatorKey) { events.append($0) }
     #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
-    #expect(changed.withLock { $0 } == ["set-mark", "authorized keys"])
+    #expect(
+      changed.withLock { $0 } == ["set-mark", "delete-volume", "create-volume", "authorized keys"])
+    // A VM that is defined again from the pool's copy must be known to accept the new key.
+    let copies = bench.cluster.state.pools.values.flatMap(\.volumes.values).compactMap {
+      DomainXML.metadata(in: String(decoding: $0.content, as: UTF8.self))
+    }
+    let userKey = try new.keys(for: bench.spec).all.userPublicLine
+    #expect(copies.count { $0.records(userKey: userKey) } == bench.spec.nodes.count)
 
     let before = try old.keys(for: bench.spec)
     let after = try new.keys(for: bench.spec)
@@ -258,7 +266,7 @@ import Testing
     let old = try bench.stateDirectory("old")
     try bench.up(old)
     try bench.wipe("lxb001", old)
-    try bench.setMetadata("lxb001") { $0.hasCompletedFirstBoot = false }
+    try bench.setMetadata("lxb001") { $0.reset(to: .firstBoot) }
     bench.cluster.powerOff(Samples.name("lxb001"))
     // The simulation's invariant checker saw this VM respond, so it must be told that losing the
     // VM's disk is allowed.

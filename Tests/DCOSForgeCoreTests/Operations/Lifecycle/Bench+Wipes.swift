@@ -42,8 +42,7 @@ extension Bench {
       context.stop = stop
       let workflow = Workflow(
         Request(action, force: force, usesPreparedLayer: false), wanted, context: context)
-      guard case .undoWipe = action else { return try await workflow.run(delegate: delegate) }
-      return try await workflow.undoWipe(delegate: delegate)
+      return try await workflow.run(delegate: delegate)
     }.value
   }
 

@@ -63,7 +63,7 @@ import Testing
       if powerCut { for node in spec.nodes { bench.cluster.powerOff(node.name) } }
       #expect(try bench.up().status == .success)
       let vmMetadata = try ["m1", "m2", "m3"].map { try bench.metadata($0) }
-      #expect(vmMetadata.allSatisfy { !$0.awaitsQuorumVerification && $0.pending.isEmpty })
+      #expect(vmMetadata.allSatisfy { !$0.awaitsQuorumVerification && $0.hasNoPendingWork })
     }
     #expect(mastersAwaitingGate == [0, 1, 2, 3])
   }

@@ -16,8 +16,8 @@ import Testing
 
 /// Tests of which guards refuse which requests, each in the situation that it protects against.
 @Suite(.limited(.cpu)) struct GuardTableTests {
-  /// Returns the guards that must be able to refuse `action`. The switch is exhaustive, so a new
-  /// kind of request does not compile until it is listed here.
+  /// Returns the guards that must be able to refuse `action`, besides `metadata`, which refuses all.
+  /// The switch is exhaustive, so a new kind of request does not compile until it is listed here.
   private func guards(of action: Request.Action) -> Set<Guard> {
     switch action {
     case .up: [.keys, .lastCopy, .masterQuorum, .agentQuorum]
@@ -71,6 +71,13 @@ import Testing
     case .selection:
       wanted.spec.nodes[4].existing = ExistingMachine(hostKey: [])
       return ([names[4]], ["did not create"])
+    case .metadata:
+      cluster.change { world in
+        for vm in world.domains.values {
+          world.domains[vm.record.uuid]?.record.metadata?.flaw = "unknown"
+        }
+      }
+      return ([names[4]], ["makes no sense"])
     case .keys:
       wanted.keys.userPublicLine = Samples.publicLine(200)
       for name in names {
@@ -134,7 +141,11 @@ import Testing
       return words.contains { refusal?.summary.contains($0) == true }
     }
     for action in actions(on: nodes) {
-      #expect(try isRefused(Request(action)) == guards(of: action).contains(kind), "\(action)")
+      // A repair inside the nodes reads no hypervisor.
+      let hasFlaw = kind == .metadata && action != .repair(.insideNodes([], awaitsHealth: true))
+      let isExpected = hasFlaw || guards(of: action).contains(kind)
+      #expect(try isRefused(Request(action)) == isExpected, "\(action)")
+      if hasFlaw { #expect(try isRefused(Request(action, force: true)), "\(action)") }
       if [.lastCopy, .recoveredInstaller, .masterQuorum, .agentQuorum, .rejoin].contains(kind),
         guards(of: action).contains(kind)
       {

@@ -181,7 +181,7 @@ import Testing
     }
     #expect(try bench.up().status == .success)
     let vmMetadata = try bench.plan().keptDisks.compactMap(\.metadata)
-    #expect(!vmMetadata.isEmpty && !vmMetadata.contains { $0.pending.contains(.superseded) })
+    #expect(!vmMetadata.isEmpty && !vmMetadata.contains { $0.lifecycle.setup == .superseded })
   }
 
   @Test(arguments: ["hv1", "hv2"]) func diskCopiesLeftByAMigrationCanBeDeletedWhileAPoolIsFull(
@@ -239,8 +239,7 @@ import Testing
     bench.spec.nodes[2].hypervisor = isClosed ? nil : "hv1"
     let status = try run(bench) {
       try await Workflow(Request(.reimage([$0.spec.nodes[2].name])), $0, context: $1)
-        .runAgentByAgent(delegate: UnattendedDelegate())?
-        .status
+        .run(delegate: UnattendedDelegate()).status
     }
     #expect(try status == .success && bench.node("a1").disk.hasPrefix("hv2:"))
     #expect(!bench.objects(of: "delete-volume").contains { $0.contains(".data-") })

@@ -170,7 +170,7 @@ import Testing
   @Test func upAdvisesStoppingAVMThatNeverAcceptedALoginAndThenRecreatesIt() throws {
     let bench = try bench()
     let disk = try bench.node("lxzk01").disk
-    bench.changeDomain("lxzk01") { $0.metadata?.hasCompletedFirstBoot = false }
+    bench.changeDomain("lxzk01") { $0.metadata?.reset(to: .firstBoot) }
     bench.cluster.change { $0.machines[disk]?.isListening = false }
     let remedy = Remedy.discardFirstBoot("lxzk01")
     #expect(try bench.up().records.contains { $0.failure?.next.contains(remedy) == true })

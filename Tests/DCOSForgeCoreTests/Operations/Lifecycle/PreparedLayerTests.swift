@@ -110,7 +110,7 @@ import Testing
     for (node, steps) in [(6, []), (4, [StepID(.preparedLayer, Self.agent)])] {
       #expect(
         plan(wiping: ["lxb001"]) { observed in
-          observed.only.domains[node].metadata?.isLayerBuilder = true
+          observed.only.domains[node].metadata?.reset(to: .buildingLayer)
         } == steps)
     }
   }
@@ -277,7 +277,7 @@ import Testing
   @Test func vmLeftFromAnUnfinishedDiskImageBuildIsReportedByRepairAndFixedByUp() throws {
     let bench = try Bench.installed()
     var metadata = try bench.metadata("lxb001")
-    metadata.isLayerBuilder = true
+    metadata.reset(to: .buildingLayer)
     let changed = metadata
     let uuid = ClusterIdentity(bench.spec).domainUUID(Self.agent)
     bench.cluster.change { $0.domains[uuid]?.record.metadata = changed }

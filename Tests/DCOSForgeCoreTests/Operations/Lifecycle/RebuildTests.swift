@@ -83,7 +83,7 @@ import Testing
   @Test func repairRefusesToReplaceMastersThatAreOnlyUnreachable() throws {
     let bench = try bench(losing: 0, of: 3)
     for name in ["m1", "m2"] {
-      bench.changeDomain(name) { $0.metadata?.awaitsQuorumVerification = true }
+      bench.changeDomain(name) { $0.metadata?.reset(marks: [.quorum]) }
       bench.cluster.plant(.connectionRefused(Samples.name(name), times: 99))
     }
     let refusal = #expect(throws: ForgeError.self) { try repair(bench) }

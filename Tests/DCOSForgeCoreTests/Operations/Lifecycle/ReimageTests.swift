@@ -19,7 +19,7 @@ import Testing
 @Suite(.limited(.cpu)) struct ReimageTests {
   private let bench: Bench
   private let delegate = UnattendedDelegate()
-  private let advice = Locked<Remedy?>(nil)
+
   private let first = Samples.name("lxb001")
 
   init() throws {
@@ -38,12 +38,11 @@ import Testing
   ) throws -> ForgeModel.ExitStatus? {
     let wanted = (edited ?? bench).wanted
     let delegate = delegate
-    let advice = advice
     let request = Request(.reimage(names.map(Samples.name)), force: force)
     return try Simulation.run(on: bench.cluster) { cluster in
       try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
-        .runAgentByAgent(delegate: delegate) { remedy in advice.withLock { $0 = remedy } }
-    }.value?.status
+        .run(delegate: delegate)
+    }.value.status
   }
 
   /// Starts replacing lxb001's system disk, and kills the run once the old disk is gone.
@@ -70,7 +69,7 @@ import Testing
   private func isFullyReimaged(_ name: String = "lxb001") throws -> Bool {
     let metadata = try bench.metadata(name)
     let node = try bench.node(name)
-    return metadata.pending.isEmpty && metadata.generation == 1 && node.agentNumber == 0
+    return metadata.hasNoPendingWork && metadata.generation == 1 && node.agentNumber == 0
       && node.isSettled
       && metadata.parts[.image] == bench.image.map { Blueprint.short("\($0)") }
       && !erased.contains { $0.contains(".data-") } && bench.cluster.state.ensemble.drained.isEmpty
@@ -85,7 +84,7 @@ import Testing
     #expect(try isFullyReimaged() && isFullyReimaged("lxb002"))
     #expect(erased.count == 2 && !shown.contains { $0.kind == .markGone })
     #expect(try !bench.plan().hasChanges && bench.plan().keptDisks.isEmpty)
-    #expect(advice.withLock { $0 } == nil)
+    #expect(delegate.resumption.withLock { $0 } == nil)
     #expect(try bench.plan().refusals.isEmpty)
     #expect(try bench.plan().warnings.contains { $0.contains("not on the cluster file's image") })
   }
@@ -101,7 +100,8 @@ import Testing
   @Test func systemDiskReplacementStopsAtTheFirstAgentThatDoesNotReregisterWithMesos() throws {
     bench.cluster.plant(.neverRegisters(first))
     #expect(try reimage(["lxb001", "lxb002"]) == .timeout)
-    #expect(advice.withLock { $0?.arguments } == "wipe lxb001 lxb002 --keep-data-disks")
+    #expect(
+      delegate.resumption.withLock { $0?.arguments } == "wipe lxb001 lxb002 --keep-data-disks")
     #expect(try reimage(["lxb002", "lxb001"]) == .timeout)
     #expect(erased.allSatisfy { $0.contains("lxb001") })
     bench.cluster.removeFaults()
@@ -262,7 +262,7 @@ import Testing
 
   @Test func repairFinishesAnIncompleteSystemDiskReplacementEvenIfTheAgentIsHealthy() throws {
     #expect(try reimage() == .success)
-    bench.changeDomain("lxb001") { $0.metadata?.pending = [.recovery] }
+    bench.changeDomain("lxb001") { $0.metadata?.reset(reimage: .recovering) }
     let wanted = bench.wanted
     _ = try Simulation.run(on: bench.cluster) {
       try await Repair(wanted, context: $0.context(of: wanted.spec)).run(
@@ -284,7 +284,7 @@ import Testing
 
   @Test func resumedSystemDiskReplacementPlansToRecoverTheAgentsPersistentVolumes() throws {
     bench.cluster.plant(.hasVolume(first, "db"))
-    bench.changeDomain("lxb001") { $0.metadata?.pending = [.reimage] }
+    bench.changeDomain("lxb001") { $0.metadata?.reset(reimage: .agreed) }
     #expect(try bench.plan().steps.contains { $0.action == .recoverAgent(first, volumes: ["db"]) })
   }
 

@@ -161,7 +161,7 @@ import Testing
   @Test func resumedWipeRefusesToEraseTheLastCopyOfTheReplicatedLog() throws {
     let bench = amongExistingMachines()
     try bench.up().check()
-    bench.changeDomain("lxzk01") { $0.metadata?.awaitsQuorumVerification = true }
+    bench.changeDomain("lxzk01") { $0.metadata?.reset(marks: [.quorum]) }
     bench.commitWipe(masters[0])
     for master in masters.dropFirst() { bench.cluster.plant(.replicaLost(master)) }
     let report = try bench.up()

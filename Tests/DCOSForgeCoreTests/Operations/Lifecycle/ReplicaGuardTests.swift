@@ -80,7 +80,7 @@ import Testing
       spec.nodes[index].existing = ExistingMachine(hostKey: host.key.publicBytes)
     }
     let bench = try Bench.installed(spec)
-    bench.changeDomain("lxzk01") { $0.metadata?.awaitsQuorumVerification = true }
+    bench.changeDomain("lxzk01") { $0.metadata?.reset(marks: [.quorum]) }
     bench.cluster.plant(.componentFails(Samples.name("lxzk02"), .mesosMaster))
     let refusal: ForgeError?
     if isCommitted {

@@ -54,7 +54,7 @@ import Testing
       try await Workflow(
         Request(.reimage([Samples.name("lxb001")])), wanted,
         context: cluster.context(of: wanted.spec)
-      ).runAgentByAgent(delegate: UnattendedDelegate())
+      ).run(delegate: UnattendedDelegate())
     }
     #expect(tested == ["lxb001", "lxb002", "lxb003", "lxb002", "lxb001"])
     #expect(apps.isEmpty)
@@ -142,8 +142,9 @@ import Testing
     switch kind {
     case "rebuild": bench.cluster.change { $0.machines[disk]?.rebuild = .committed }
     case "volumes": bench.cluster.change { $0.marathon.hasOrphanedVolumes = true }
-    case "snapshot": bench.changeDomain("lxb001") { $0.metadata?.pendingSnapshotRestore = "a" }
-    default: bench.changeDomain("lxb001") { $0.metadata?.pending = [.recovery] }
+    case "snapshot":
+      bench.changeDomain("lxb001") { $0.metadata?.record(.restoreBegun(snapshot: "a")) }
+    default: bench.changeDomain("lxb001") { $0.metadata?.reset(reimage: .recovering) }
     }
     #expect(try diagnose().1.map(\.outcome) == [.notTested, .notTested, .notTested])
     #expect(tested.isEmpty)
@@ -185,13 +186,13 @@ import Testing
 
   @Test mutating func noTrialIsRunWhileAHypervisorCannotBeAskedForPendingWork() throws {
     bench = try .installed(Samples.spec(on: 3))
-    bench.changeDomain("lxb001") { $0.metadata?.pendingSnapshotRestore = "a" }
+    bench.changeDomain("lxb001") { $0.metadata?.record(.restoreBegun(snapshot: "a")) }
     bench.cluster.plant(.hypervisorSilent("hv1"))
     let results = try diagnose().1
     #expect(results.map(\.outcome) == [.notTested, .notTested, .notTested])
     #expect(results.allSatisfy { $0.reason.contains("hv1") })
     #expect(tested.isEmpty)
-    bench.changeDomain("lxb001") { $0.metadata?.pendingSnapshotRestore = nil }
+    bench.changeDomain("lxb001") { $0.metadata?.reset() }
     bench.cluster.removeFaults()
     #expect(try diagnose().1.map(\.outcome) == [.passed, .passed, .passed])
   }

@@ -50,9 +50,14 @@ import Testing
     func released(_ metadata: VMMetadata) -> VMMetadata {
       var metadata = metadata
       metadata.replacedDisk = nil
-      metadata.volumeOwners = nil
-      metadata.pending.subtract([.blank, .mastersStay])
-      if metadata.role.isAgent { metadata.pending.remove(.uninstalled) }
+      let old = metadata.lifecycle
+      var replacement = old.replacement
+      replacement?.leavesMasters = false
+      if metadata.role.isAgent { replacement?.wasUninstalled = false }
+      metadata.lifecycle = Samples.must(
+        VMLifecycle(
+          old.setup, reimage: old.reimage, replacement: replacement, disks: old.disks,
+          marks: old.marks.subtracting([.blank]), keptSerials: old.keptSerials))
       return metadata
     }
     for node in bench.spec.nodes {
@@ -157,6 +162,7 @@ import Testing
     #expect(try refusal("lxb002").observed == "the old agent was marked gone")
     let report = try bench.run(.undoWipe([Samples.name("lxb002")]), force: true)
     #expect(report.plan.warnings.contains { $0.contains("was marked gone") })
+    #expect(report.plan.goneAgents == [Samples.name("lxb002")], "the command's last line names it")
   }
 
   /// Disks that outlived their domain after a kill would pass for those of an undefined VM.

@@ -74,7 +74,7 @@ import Testing
     let report = try bench.run(keepsDataDisks ? .reimage([agent]) : .rejoin("lxb001"), stop: stop)
     #expect(report.status == .interrupted)
     #expect(bench.cluster.state.ensemble.drained == [])
-    #expect(try bench.metadata("lxb001").pending == [])
+    #expect(try bench.metadata("lxb001").hasNoPendingWork)
     #expect(try bench.up(yes: true).plan.hasChanges == false)
     #expect(try bench.node("lxb001").boots == old.boots)
   }
@@ -286,7 +286,7 @@ import Testing
       // Only the step that synchronizes the clock may make a change, because the VM has just
       // booted.
       #expect(try bench.up().plan.steps.allSatisfy { !$0.changes || $0.id.kind == .time })
-      #expect(try bench.metadata("lxb001").pending == [])
+      #expect(try bench.metadata("lxb001").hasNoPendingWork)
       #expect(!bench.objects(of: "delete-volume").contains { $0.hasSuffix(".qcow2") })
     }
   }

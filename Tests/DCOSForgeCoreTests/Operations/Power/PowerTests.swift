@@ -136,7 +136,7 @@ import Testing
   }
 
   @Test func forcedRestartShutsDownAVMInItsFirstBootGracefully() throws {
-    bench.changeDomain("lxb001") { $0.metadata?.hasCompletedFirstBoot = false }
+    bench.changeDomain("lxb001") { $0.metadata?.reset(to: .firstBoot) }
     try bench.power(.restart, ["lxb001"], force: true)
     #expect(bench.objects(of: "shut-down-domain") == ["lxb001"])
     #expect(bench.objects(of: "destroy-domain").isEmpty)
@@ -183,7 +183,7 @@ import Testing
       }
       #expect(try bench.up().status == .success, "change \(change)")
       #expect(bench.cluster.state.ensemble.drained.isEmpty, "change \(change)")
-      #expect(try bench.metadata("lxb001").pending.isEmpty)
+      #expect(try bench.metadata("lxb001").hasNoPendingWork)
     }
   }
 

@@ -121,6 +121,6 @@ import Testing
     #expect(try succeeds("wipe \(agent.name)"))
     #expect(try !succeeds("restore BACKUP --only mesos"))
     let domain = user.cluster.state.domains.named("\(Self.rehearsal.spec.name)-\(agent.name)")
-    #expect(domain?.record.metadata?.pending.isSuperset(of: [.installation, .blank]) == true)
+    #expect(domain?.record.metadata.map { $0.awaitsInstallation && $0.has(.blank) } == true)
   }
 }

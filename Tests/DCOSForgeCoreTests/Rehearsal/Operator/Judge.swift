@@ -92,8 +92,8 @@ struct Judge {
     where agent.isUp && agent.installedRole != nil && !agent.isFenced {
       // `wipe --keep-data-disks` records itself just before it stops the agent, so that an agent
       // is never held without a record. Only a kill falls between the two.
-      let pending = before.domains.on(disk: agent.disk)?.record.metadata?.pending ?? []
-      if pending.contains(.reimage), followsKill { continue }
+      let metadata = before.domains.on(disk: agent.disk)?.record.metadata
+      if metadata?.awaitsNewSystemDisk == true, followsKill { continue }
       let left = PlantedContent.on(after.node(agent.name)).union(destroyed)
       guard PlantedContent.on(agent).isSubset(of: left) else {
         throw Violation("replaces a running agent that no wipe has touched", "\(agent.name)")
@@ -131,7 +131,7 @@ struct Judge {
   private func checkRecords() throws(Violation) {
     for node in after.nodes where node.dcos == .absent && node.name != spec.bootstrap?.name {
       let awaitsInstallation = [before, after].map {
-        $0.domains.on(disk: node.disk)?.record.metadata?.pending.contains(.installation)
+        $0.domains.on(disk: node.disk)?.record.metadata?.awaitsInstallation
       }
       guard awaitsInstallation == [true, false], command.name != "snapshot" else { continue }
       throw Violation("records a blank node as installed", "\(node.name)")

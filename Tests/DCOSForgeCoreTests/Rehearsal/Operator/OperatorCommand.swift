@@ -78,9 +78,9 @@ struct OperatorCommand: Sendable {
         wanted, context: context, replacesMissingDisks: has("--replace-missing-disks")
       ).run(delegate: delegate)
     case ("wipe", _) where isUndo:
-      return try await workflow(.undoWipe(nodes)).undoWipe(delegate: delegate)
+      return try await workflow(.undoWipe(nodes)).run(delegate: delegate)
     case ("wipe", _) where has("--keep-data-disks"):
-      return try await workflow(.reimage(nodes)).runAgentByAgent(delegate: delegate)
+      return try await workflow(.reimage(nodes)).run(delegate: delegate)
     case ("wipe", _):
       let extent: RunExtent = has("--rejoin") ? .cluster(until: .health) : .machines(of: nodes)
       return try await workflow(.wipe(nodes, extent)).run(delegate: delegate)

@@ -62,9 +62,7 @@ extension Samples {
     for node in wanted.spec.nodes {
       if node.role.isAgent { observed.checkpointedVolumes[node.name] = [] }
       var domain = blueprint.domain(node, on: HypervisorSpec(), usesKVM: true)
-      domain.metadata.hasCompletedFirstBoot = true
-      domain.metadata.awaitsQuorumVerification = false
-      domain.metadata.pending = []
+      domain.metadata.reset()
       var record = DomainRecord(
         name: domain.name, uuid: domain.uuid, state: .running, metadata: domain.metadata)
       let pool = observed.only.poolContents?.path ?? ""
@@ -118,7 +116,7 @@ extension ObservedCluster {
     var observed = self
     for (index, record) in only.domains.enumerated()
     where record.metadata.map({ nodes.contains($0.node) }) == true {
-      observed.only.domains[index].metadata?.pending.formUnion([.replacement, .wiping])
+      observed.only.domains[index].metadata?.recordWipe()
     }
     return observed
   }

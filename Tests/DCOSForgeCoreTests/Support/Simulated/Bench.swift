@@ -93,7 +93,7 @@ struct Bench {
       try await Workflow(
         Request(.undoWipe(names.map(Samples.name))), wanted,
         context: cluster.context(of: wanted.spec)
-      ).undoWipe(delegate: UnattendedDelegate(ring: ring))
+      ).run(delegate: UnattendedDelegate(ring: ring))
     }.value
   }
 
@@ -179,7 +179,7 @@ extension SimulatedCluster {
     change { world in
       for var domain in world.domains.values
       where domain.record.metadata.map({ nodes.contains($0.node) }) == true {
-        domain.record.metadata?.pending.formUnion([.replacement, .wiping])
+        domain.record.metadata?.recordWipe()
         world.domains[domain.record.uuid] = domain
       }
     }

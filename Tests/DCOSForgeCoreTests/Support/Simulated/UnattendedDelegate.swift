@@ -10,6 +10,7 @@ import Testing
 /// A user without a terminal, such as a script, that records the losses that a run announces.
 final class UnattendedDelegate: RunDelegate {
   let shown = Locked<[Loss]>([])
+  let resumption = Locked<Remedy?>(nil)
   let canConfirm: Bool
   private let beforeRun: @Sendable () async throws -> Void
   private let answering: @Sendable () async -> Void
@@ -42,6 +43,8 @@ final class UnattendedDelegate: RunDelegate {
   var isPreapproved: Bool { canConfirm }
 
   func showRefusals(of plan: Plan) {}
+
+  func showResumption(_ remedy: Remedy) { resumption.withLock { $0 = remedy } }
 
   func show(_ losses: [Loss]) {
     shown.withLock { $0 += losses }

@@ -16,7 +16,7 @@ struct ServeStep: Step {
       .serve(serving), on: node, timeout: context.limits.generate)
     let report = try ServeReport(result, serving, on: node.name)
     files.set(report.files)
-    try await context.machines.updateMetadata(of: [node]) { $0.pending.remove(.installation) }
+    try await context.machines.record(.installed, of: [node])
     let text = "serving \(context.spec.bootstrapURL)"
     return report.reason.map { .changed("\(text) (before: \($0))") } ?? .unchanged(text)
   }

@@ -153,7 +153,7 @@ struct AgentTransition {
 
   private func recordDrain(_ context: StepContext) async throws(ForgeError) {
     let node = NodeSpec(name: agent, role: .agent, address: address)
-    try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
+    try await context.machines.record(.drained, of: [node])
   }
 
   private func losses(of call: OperatorCall) -> [Loss.Key] {

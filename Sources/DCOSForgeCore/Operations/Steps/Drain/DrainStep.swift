@@ -39,10 +39,9 @@ struct DrainStep: Step {
       }
       // Record the apps with volumes here, as the plan lacks them if the masters were starting.
       if !owners.isEmpty {
-        try await context.machines.updateMetadata(of: [node]) { [owners] in $0.volumeOwners = owners
-        }
+        try await context.machines.record(.volumesListed(owners: owners), of: [node])
       }
-      if vm.metadata.agentID == nil, !vm.metadata.pending.contains(.installation),
+      if vm.metadata.agentID == nil, !vm.metadata.awaitsInstallation,
         let id = await context.listedAgents()?.id(at: vm.metadata.address)
       {
         try await context.machines.updateMetadata(of: [node]) { $0.agentID = id }

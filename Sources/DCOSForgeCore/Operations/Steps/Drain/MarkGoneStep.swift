@@ -35,16 +35,13 @@ struct MarkGoneStep: Step {
   /// Records that the agent is gone, so that `wipe --undo` knows it cannot rejoin.
   private func record(_ agent: FormerAgent, _ context: StepContext) async throws(ForgeError) {
     var metadata = agent.metadata
-    metadata.pending.insert(.gone)
+    try metadata.apply(.markedGone)
     guard
       try await context.machines.findVM(of: metadata.node)?.metadata.generation
         == metadata.generation
-    else { return try await context.machines.storeMetadata(metadata, on: agent.hypervisor) }
+    else { return try await context.machines.writer.storeCopy(metadata, on: agent.hypervisor) }
     let node = NodeSpec(name: metadata.node, role: metadata.role, address: metadata.address)
-    try await context.machines.updateMetadata(of: [node]) {
-      $0.pending.insert(.gone)
-      $0.pending.remove(.reactivation)
-    }
+    try await context.machines.record(.markedGone, of: [node])
   }
 
   private func markGone(

@@ -37,9 +37,9 @@ struct RecordedAgent {
     let node = metadata.node
     let volumes = LostVolumes(
       node: node, address: metadata.address, agentID: metadata.agentID,
-      recordedOwners: metadata.volumeOwners ?? [])
+      recordedOwners: metadata.lifecycle.volumeOwners ?? [])
     guard let id = metadata.agentID else {
-      if metadata.pending.contains(.installation) { return .unchanged("not registered with Mesos") }
+      if metadata.awaitsInstallation { return .unchanged("not registered with Mesos") }
       let warnings = StepOutcome.notMarkedGone(node).warnings
       return .unchanged("not marked gone", warnings: warnings + (try await volumes.advice(context)))
     }

@@ -16,7 +16,7 @@ struct RetireStep: Step {
       return .unchanged("the VM no longer exists")
     }
     let node = NodeSpec(name: agent, role: vm.metadata.role, address: vm.metadata.address)
-    if vm.record.state.isOn, !vm.metadata.pending.contains(.installation) {
+    if vm.record.state.isOn, !vm.metadata.awaitsInstallation {
       try await context.guardAgent(node, before: "retire")
     }
     let id = node.role.isAgent ? try await recordAgent(node, context) : nil
@@ -40,7 +40,7 @@ struct RetireStep: Step {
     // The record comes last, so that no VM can run beside it. Without it, the volumes are unknown.
     if let volumes {
       let names = context.blueprint.identity.volumes(of: agent, generation: vm.metadata.generation)
-      try? await machines.upload(
+      try? await context.gate.upload(
         KeptVolumes(ids: volumes).file, as: names.keptVolumes, on: vm.record.hypervisor)
     }
     return .changed("retired; its disks are kept")
@@ -52,9 +52,10 @@ struct RetireStep: Step {
     -> String?
   {
     guard let list = await context.listedAgents() else { return nil }
-    try await context.machines.updateMetadata(of: [node]) {
-      $0.agentID = $0.agentID ?? list.id(at: node.address)
-      $0.volumeOwners = list.agents(at: node.address).first?.volumes.owners ?? $0.volumeOwners
+    try await context.machines.updateMetadata(of: [node]) { (metadata) throws(ForgeError) in
+      metadata.agentID = metadata.agentID ?? list.id(at: node.address)
+      guard let listed = list.agents(at: node.address).first else { return }
+      try metadata.apply(.volumesListed(owners: listed.volumes.owners))
     }
     return list.id(at: node.address)
   }

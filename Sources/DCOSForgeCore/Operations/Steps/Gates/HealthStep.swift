@@ -22,9 +22,6 @@ struct HealthStep: Step {
   /// The most failures of ignored checks that the outcome lists.
   private static let maximumShownFindings = 5
 
-  /// The marks in a VM's metadata that are cleared once it is healthy, and so accepted by Mesos.
-  private static let endedByHealth: Set<VMMetadata.PendingWork> = [.rejoin, .gone]
-
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let nodes = context.spec.nodes.filter { !excluded.contains($0.name) }
     let reader = context.healthReader(for: nodes)
@@ -55,10 +52,10 @@ struct HealthStep: Step {
       let agents = due.contains(where: \.role.isAgent) ? await context.listedAgents() : nil
       var failure: ForgeError?
       do throws(ForgeError) {
-        try await context.machines.updateMetadata(of: due) { metadata in
+        try await context.machines.updateMetadata(of: due) { (metadata) throws(ForgeError) in
           if installed.contains(metadata.node) {
-            metadata.pending.subtract([.installation, .blank])
-            if untested.contains(metadata.node) { metadata.pending.insert(.trial) }
+            try metadata.apply(.installerStarted, .installed)
+            if untested.contains(metadata.node) { try metadata.apply(.trialDue) }
             metadata.agentID = agents?.id(at: metadata.address) ?? metadata.agentID
           }
           // A wipe is committed by incrementing the node's generation. If that is not ahead of this
@@ -67,13 +64,11 @@ struct HealthStep: Step {
           if let node = context.spec.node(metadata.node),
             metadata.generation >= context.blueprint.generation(node)
           {
-            metadata.cancelReplacement()
+            try metadata.apply(.replacementCanceled)
           }
           metadata.isFromFile = metadata.isFromFile || context.blueprint.wanted.isFromFile
           metadata.clusterID = context.spec.id ?? metadata.clusterID
-          if !metadata.pending.isDisjoint(with: Self.endedByHealth) {
-            awaited.insert(metadata.node)
-          }
+          if metadata.has(.rejoin) || metadata.has(.gone) { awaited.insert(metadata.node) }
         }
         unrecorded.removeAll { installed.contains($0.name) }
         hasBegunRecording = true
@@ -87,9 +82,7 @@ struct HealthStep: Step {
       }
       do throws(ForgeError) {
         let back = nodes.filter { awaited.contains($0.name) }
-        try await context.machines.updateMetadata(of: back) {
-          $0.pending.subtract(Self.endedByHealth)
-        }
+        try await context.machines.record(.healthy, of: back)
         // The plan reactivates no agent that may have been marked gone.
         for agent in back where agent.role.isAgent {
           _ = try await ReactivateStep(agent: agent).run(context)

@@ -22,7 +22,7 @@ struct QuorumGuardStep: Step {
     let metadata = context.blueprint.identity.domain(of: master.name, among: domains)?.metadata
     let isUninstalled =
       context.commit.wipe?.mastersWithoutData.contains(master.name)
-      ?? (metadata?.pending.contains(.uninstalled) == true)
+      ?? (metadata?.lifecycle.replacement?.wasUninstalled == true)
     let unverified = QuorumGuard(masters, [:]).refusal(wiping: [master.name], of: spec)
     return try await context.wait(timeout: unverified ?? .stopped) {
       let round = await context.connections.readQuorum(masters, on: staying)

@@ -15,14 +15,11 @@ struct QuorumStep: Step {
     let (leader, evidence) = try await context.waitForQuorum(QuorumGate(masters: masters))
     // The verified quorum is recorded before any agent is installed. From this point on, dcosforge
     // checks that the quorum would survive before it stops or removes one of these masters.
-    try await context.machines.updateMetadata(of: masters) { $0.awaitsQuorumVerification = false }
+    try await context.machines.record(.quorumVerified, of: masters)
     // The masters are marked as installed only after all of them are marked as having had a quorum.
     // Otherwise, after a power cut, one installed master among masters without that flag would look
     // like the survivor of a lost majority.
-    try await context.machines.updateMetadata(of: masters) {
-      $0.pending.subtract([.installation, .recovery])
-      if !$0.pending.contains(.disks) { $0.keptSerials = [] }
-    }
+    try await context.machines.record(.installed, .recovered, of: masters)
     let rule = QuorumEvaluation.rule(for: context.spec.dcos.version)
     context.forge.emit(.gateOpened(context.id, evidence: evidence + [rule]))
     return .unchanged("leader \(leader), \(masters.count) of \(masters.count) serving")

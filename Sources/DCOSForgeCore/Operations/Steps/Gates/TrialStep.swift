@@ -27,7 +27,7 @@ struct TrialStep: Step {
     }
     let names = Set(failed.map(\.node))
     let done = agents.filter { $0.existing == nil && !names.contains($0.name) }
-    try await context.machines.updateMetadata(of: done) { $0.pending.remove(.trial) }
+    try await context.machines.record(.trialPassed, of: done)
     if let first = failed.first {
       throw ForgeError(
         .step, "the trial task failed on \(failed.count.of("agent"))",

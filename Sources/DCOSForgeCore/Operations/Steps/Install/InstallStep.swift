@@ -10,7 +10,7 @@ struct InstallStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let installation = Installation(of: node, files: try files.get(), context)
     if context.blueprint.generation(node) > 1 {
-      try await context.machines.updateMetadata(of: [node]) { $0.pending.remove(.blank) }
+      try await context.machines.record(.installerStarted, of: [node])
     }
     let result = try await context.runWithProgress(
       .install(installation), on: node, timeout: context.limits.install)

@@ -1,3 +1,4 @@
+import ForgeClusterAccess
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
@@ -16,7 +17,7 @@ struct BaseImageStep: Step {
       return .unchanged("already uploaded")
     }
     let image = context.blueprint.wanted.image.content
-    try await context.machines.upload(
+    try await context.gate.upload(
       volume, on: hypervisor.name, from: image, progress: context.transferProgress(of: image.count))
     return .changed("uploaded \(ByteCount(bytes: image.count).rounded)")
   }

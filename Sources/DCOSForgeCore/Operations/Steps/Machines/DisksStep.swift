@@ -8,17 +8,17 @@ struct DisksStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let metadata = try await context.machines.vm(of: node).metadata
-    guard metadata.pending.contains(.disks) else { return .unchanged("already set up") }
-    let isReimaged = metadata.pending.contains(.recovery)
+    guard metadata.awaitsDiskSetup else { return .unchanged("already set up") }
+    let isReimaged = metadata.isPastCheckpoint
     var detail = try await setUp(metadata, updatingAgent: !isReimaged, context)
     if isReimaged {
       let checkpoint = try await AgentCheckpoint(node, context).restore(metadata)
       if node.role.isAgent { detail += "; " + checkpoint }
     }
-    try await context.machines.updateMetadata(of: [node]) { metadata in
-      metadata.pending.subtract([.disks, .newDisks])
-      if node.role == .bootstrap { metadata.pending.remove(.recovery) }
-      metadata.keptSerials = metadata.isReimaging ? metadata.keptSerials : []
+    try await context.machines.updateMetadata(of: [node]) { (metadata) throws(ForgeError) in
+      try metadata.apply(.disksSetUp)
+      // The bootstrap node has no cluster to rejoin.
+      if node.role == .bootstrap { try metadata.apply(.recovered) }
     }
     return .changed(detail)
   }
@@ -28,9 +28,9 @@ struct DisksStep: Step {
     _ metadata: VMMetadata, updatingAgent: Bool, _ context: StepContext
   ) async throws(ForgeError) -> String {
     var setup = DiskSetup(metadata.dataDisks, role: metadata.role)
-    setup.kept = metadata.keptSerials
+    setup.kept = metadata.lifecycle.keptSerials
     setup.updatesAgent = updatingAgent
-    setup.replacesLost = metadata.pending.contains(.newDisks)
+    setup.replacesLost = metadata.replacesLostDisks
     let result = try await context.run(
       .setUpDisks(setup), on: node, timeout: context.limits.prerequisites)
     return try MaintenanceReport(result, of: "setting up the disks", on: node.name).detail

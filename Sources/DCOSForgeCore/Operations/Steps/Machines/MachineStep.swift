@@ -23,7 +23,7 @@ struct MachineStep: Step {
     switch transition {
     case .keep:
       return .unchanged("running")
-    case .start where (reinstalling ?? returning)?.pending.contains(.newDisks) == true:
+    case .start where (reinstalling ?? returning)?.replacesLostDisks == true:
       try await undefine(try await machines.vm(of: node), context)
       return try await create(domain, context)
     case .start, .restart:
@@ -55,7 +55,7 @@ struct MachineStep: Step {
     guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }
     // If the VM's metadata says that it awaits new disks, it is already the replacement VM that an
     // earlier attempt defined, and must stay.
-    guard !vm.metadata.pending.contains(.newDisks) else { return }
+    guard !vm.metadata.replacesLostDisks else { return }
     try await context.gate.powerOff(vm.record)
     try await machines.undefineKeepingDisks(vm)
     machines.inventory.invalidate(node.name)
@@ -107,7 +107,7 @@ struct MachineStep: Step {
     var domain = domain
     // A system disk that replaces a missing one gets a different name, so that the missing disk can
     // still be restored under its own name.
-    if domain.metadata.pending.contains(.newDisks) {
+    if domain.metadata.replacesLostDisks {
       let now = context.forge.clock.wallMilliseconds / 1000
       domain = domain.using(blueprint.volumes(node).withSystemDisk(createdAt: now))
     }
@@ -136,9 +136,7 @@ struct MachineStep: Step {
   private func redefine(
     _ old: Provisioner.VM, as domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
-    guard old.metadata.pending.contains(.recovery) || !old.metadata.isReimaging,
-      !old.record.state.hasLiveMemoryState
-    else {
+    guard old.metadata.lifecycle.reimage != .agreed, !old.record.state.hasLiveMemoryState else {
       throw .stalePlan(on: node.name)
     }
     // The hypervisor must not restart a VM whose first boot was interrupted. The `autostart` step
@@ -156,18 +154,11 @@ struct MachineStep: Step {
     var domain = domain.using(volumes.withLatestSystemDisk(among: chain) ?? volumes)
     domain.metadata.agentID = old.metadata.agentID
     domain.metadata.replacedDisk = domain.metadata.replacedDisk ?? old.metadata.replacedDisk
-    domain.metadata.keptSerials = old.metadata.keptSerials
     if old.metadata.isReimaging {
-      domain.metadata.pending.formUnion([.recovery, .disks])
-      domain.metadata.pending.formUnion(old.metadata.pending.intersection([.newDisks, .blank]))
-      domain.metadata.awaitsQuorumVerification = old.metadata.awaitsQuorumVerification
-    }
-    if old.metadata.isReimaging,
-      old.metadata.pending.contains(.rejoin)
-        || MachineChange.changes(from: old.metadata, to: domain.metadata).contains(
-          where: \.needsFileSystemChange)
-    {
-      domain.metadata.pending.insert(.rejoin)
+      domain.metadata.lifecycle = old.metadata.lifecycle
+      try domain.metadata.apply(.systemDiskReplaced)
+      let changes = MachineChange.changes(from: old.metadata, to: domain.metadata)
+      if changes.contains(where: \.needsFileSystemChange) { try domain.metadata.apply(.resized) }
     }
     let devices = old.record.extraDevices.map { Loss.Key(.detach, .device($0), of: node.name) }
     let pool = try await pool(context) ?? PoolListing([])
@@ -198,9 +189,9 @@ struct MachineStep: Step {
     if existingVolumes.contains(where: {
       $0.name == domain.diskVolume && $0.capacity < node.size.disk
     }) {
-      domain.metadata.pending.insert(.disks)
+      try domain.metadata.apply(.disksGrown)
     }
-    if domain.metadata.pending.contains(.newDisks) {
+    if domain.metadata.replacesLostDisks {
       // The domain is defined before the disks are created, because only its metadata records which
       // disks are new and may be formatted.
       try await context.gate.define(domain, on: machines.placement[node.name])
@@ -208,10 +199,10 @@ struct MachineStep: Step {
     }
     try await machines.growDisks(of: domain, for: node, from: nil)
     if node.role.isAgent, context.spec.dcos.version.drainsAgents {
-      domain.metadata.pending.insert(.reactivation)
+      try domain.metadata.apply(.drained)
     }
     try await context.gate.define(domain, on: machines.placement[node.name])
-    guard !domain.metadata.pending.contains(.reimage) else {
+    guard !domain.metadata.awaitsNewSystemDisk else {
       var error = ForgeError.stalePlan("its reimage was interrupted", on: node.name)
       error.disposition = .replan
       throw error
@@ -221,7 +212,7 @@ struct MachineStep: Step {
     let changes = MachineChange.changes(
       from: domain.metadata, to: context.blueprint.metadata(node, comparedTo: domain.metadata))
     guard
-      domain.metadata.pending.contains(.verification)
+      domain.metadata.has(.verification)
         || !changes.contains(where: { $0.need == .keys })
     else {
       throw ForgeError(

@@ -50,7 +50,7 @@ struct PreparedLayerStep: Step {
     case .remake(let record, _): try await machines.deleteUnfinished(record, of: node)
     case .keep, .start, .restart, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
     }
-    let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
+    let builder = layer.builder(inPlaceOf: try await machines.definition(of: node), of: node)
     // A disk still names this layer, although the layer or the `.sealed` file that marks it as
     // complete was deleted. A rebuilt layer would have different blocks and would corrupt that
     // disk.

@@ -13,6 +13,7 @@ final class Provisioner: Sendable {
 
   let placement: Placement
   let inventory: HypervisorInventory
+  let writer: MetadataWriter
   private let blueprint: Blueprint
   private let context: ForgeContext
   private let connections: NodeConnections
@@ -34,6 +35,7 @@ final class Provisioner: Sendable {
     self.placement = placement
     self.hosts = hosts
     inventory = HypervisorInventory(blueprint, context: context)
+    writer = MetadataWriter(blueprint.identity, gate: gate)
     seeds = CloudInit(
       blueprint.wanted.spec, keys: blueprint.wanted.keys,
       otherUserKeys: blueprint.wanted.otherUserKeys)
@@ -123,7 +125,7 @@ final class Provisioner: Sendable {
   {
     let host = placement[domain.metadata.node]
     if try await !gate.grow(data.volume, in: data.pool, on: host, of: domain) {
-      guard !domain.metadata.keptSerials.contains(data.serial) else {
+      guard !domain.metadata.lifecycle.keptSerials.contains(data.serial) else {
         throw .missingDisk(data.volume.name, in: data.pool, of: domain.metadata.node)
       }
       try await context.hypervisors.named(host).createVolume(data.volume, in: data.pool)
@@ -157,27 +159,17 @@ final class Provisioner: Sendable {
 
   func uploadSeed(_ name: String, for node: NodeSpec) async throws(ForgeError) {
     let seed = try await context.buildSeed(try seeds.files(for: node))
-    try await upload(seed, as: name, on: placement[node.name])
+    try await gate.upload(seed, as: name, on: placement[node.name])
   }
 
-  func upload(_ bytes: [UInt8], as name: String, on host: String) async throws(ForgeError) {
-    let volume = VolumeDefinition(
-      name: name, capacity: ByteCount(bytes: Int64(bytes.count)), format: .raw)
-    try await upload(volume, on: host, from: .bytes(bytes)) { _ in }
-  }
-
-  /// Uploads a volume to the cluster's pool, replacing any volume of the same name.
-  func upload(
-    _ volume: VolumeDefinition, on host: String, from content: ByteSource,
-    progress: @escaping @Sendable (Int64) -> Void
-  ) async throws(ForgeError) {
-    try await gate.erase(VolumeID(volume.name, in: identity.poolName, on: host))
-    try await context.hypervisors.named(host).uploadVolume(
-      volume, in: identity.poolName, from: content, progress: progress)
+  func record(_ events: VMLifecycle.Event..., of nodes: [NodeSpec]) async throws(ForgeError) {
+    try await updateMetadata(of: nodes) { (metadata) throws(ForgeError) in
+      for event in events { try metadata.apply(event) }
+    }
   }
 
   func updateMetadata(
-    of nodes: [NodeSpec], _ change: (inout VMMetadata) -> Void
+    of nodes: [NodeSpec], _ change: (inout VMMetadata) throws(ForgeError) -> Void
   ) async throws(ForgeError) {
     for node in nodes {
       // Updates are serialized per node, because steps of one node run concurrently and each update
@@ -189,37 +181,10 @@ final class Provisioner: Sendable {
       let domains = try await inventory.domains(of: node.name)
       guard let own = identity.domain(of: node.name, among: domains) else { continue }
       var metadata = own.metadata
-      change(&metadata)
+      try change(&metadata)
       guard metadata != own.metadata else { continue }
       defer { inventory.invalidate(node.name) }
-      if metadata.requiresNewStoredCopy(own.metadata) {
-        try await storeMetadata(metadata, on: own.record.hypervisor)
-      }
-      try await context.hypervisors.named(own.record.hypervisor).setMetadata(
-        metadata, uuid: own.record.uuid)
-    }
-  }
-
-  /// Copies a VM's metadata to the pool, so that it survives if the domain is undefined.
-  func storeMetadata(of vm: VM) async throws(ForgeError) {
-    try await storeMetadata(vm.metadata, on: vm.record.hypervisor)
-  }
-
-  func storeMetadata(_ metadata: VMMetadata, on host: String) async throws(ForgeError) {
-    guard metadata.hasCompletedFirstBoot, !metadata.pending.contains(.verification) else { return }
-    let hypervisor = try context.hypervisors.named(host)
-    // A VM may have been migrated to a hypervisor that does not have the cluster's pool.
-    guard
-      try await hypervisor.pools().contains(where: { $0.uuid == identity.poolUUID && $0.isActive })
-    else { return }
-    let name = identity.volumes(of: metadata.node, generation: metadata.generation).metadataVolume
-    do throws(ForgeError) {
-      try await recordDataPools(of: metadata, on: host)
-      try await upload(Array(DomainXML.metadataXML(metadata).utf8), as: name, on: host)
-    } catch {
-      // A full pool must not block removing a node's VM. If the metadata copy is missing, later
-      // runs read the node's identity from its cloud-init seed image instead.
-      guard error.category == .hypervisor, error.disposition != .retry else { throw error }
+      try await writer.write(metadata, to: own.record)
     }
   }
 
@@ -228,35 +193,16 @@ final class Provisioner: Sendable {
   /// Undefines a VM that is off, after copying its metadata to the pool to describe its kept disks.
   func undefineKeepingDisks(_ vm: VM) async throws(ForgeError) {
     let host = vm.record.hypervisor
-    try await recordDataPools(of: vm.metadata, on: host)
-    try await storeMetadata(vm.metadata, on: host)
+    try await writer.recordDataPools(of: vm.metadata, on: host)
+    try await writer.storeCopy(vm.metadata, on: host)
     let current = identity.volumes(of: vm.metadata.node, generation: vm.metadata.generation)
     // In the oldest naming scheme (format 1), a volume's name does not show which cluster owns it
     // once the node has left the cluster file. An empty volume with a name in the current scheme is
     // created to show that.
-    if identity.volumes(of: vm).seed != current.seed { try await record(current.console, on: host) }
+    if identity.volumes(of: vm).seed != current.seed {
+      try await writer.createEmptyVolume(current.console, on: host)
+    }
     try await gate.undefine(vm.record)
-  }
-
-  /// Records which other pools have the VM's data disks, so that later runs can find them.
-  func recordDataPools(of metadata: VMMetadata, on host: String) async throws(ForgeError) {
-    for pool in Set(metadata.dataDisks.compactMap(\.pool)).sorted() where pool != identity.poolName
-    {
-      try await record(identity.reference(toPool: pool), on: host)
-    }
-  }
-
-  private func record(_ name: String, on host: String) async throws(ForgeError) {
-    let hypervisor = try context.hypervisors.named(host)
-    let volume = VolumeDefinition(name: name, capacity: ByteCount(bytes: 0), format: .raw)
-    do throws(ForgeError) {
-      try await hypervisor.createVolume(volume, in: identity.poolName)
-    } catch {
-      // An earlier run or a concurrent step may have created the same volume.
-      guard try await !hypervisor.volumes([name], in: identity.poolName).isEmpty else {
-        throw error
-      }
-    }
   }
 
   /// Erases disks, with each system disk's seed and console logs. `vm` is nil for kept disks.
@@ -318,24 +264,6 @@ final class Provisioner: Sendable {
   }
 }
 
-extension VMMetadata {
-  /// Returns whether the metadata's copy in the pool must be rewritten after a change from `old`.
-  /// Removing `disks` from the pending work counts, because that completes a resize.
-  fileprivate func requiresNewStoredCopy(_ old: VMMetadata) -> Bool {
-    let toggledStates = pending.symmetricDifference(old.pending)
-    let clearedStates = old.pending.subtracting(pending)
-    let cancelsReplacement = old.isPendingReplacement && !isPendingReplacement
-    return hasCompletedFirstBoot != old.hasCompletedFirstBoot
-      || awaitsQuorumVerification != old.awaitsQuorumVerification
-      || agentID != old.agentID
-      || !toggledStates.isDisjoint(with: [.reimage, .recovery])
-      || parts != old.parts || cancelsReplacement
-      || userKeys != old.userKeys || revokedKeys != old.revokedKeys
-      || nextHostKey != old.nextHostKey
-      || !clearedStates.isDisjoint(with: [.disks, .verification, .blank])
-  }
-}
-
 extension ForgeError {
   fileprivate static func missingDisk(_ name: String, in pool: String, of node: NodeName) -> Self {
     ForgeError(
@@ -345,15 +273,6 @@ extension ForgeError {
         .restoreVolume,
         .wipe(node.description),
       ],
-      disposition: .final)
-  }
-
-  static func stalePlan(
-    _ summary: String = "the VM changed after planning", on node: NodeName
-  ) -> ForgeError {
-    ForgeError(
-      .refused, summary, on: node.description,
-      next: [.retry("run the command again to see a new plan")],
       disposition: .final)
   }
 }

@@ -29,11 +29,11 @@ struct ReachableStep: Step {
     let context = node.existing == nil ? context : context.limited(to: Self.existingMachineTimeout)
     var difference: String?
     let cloudInit = try await waitForBoot(context) { () async throws(ForgeError) in
-      try await context.machines.updateMetadata(of: [node]) { metadata in
-        metadata.hasCompletedFirstBoot = true
-        if metadata.pending.remove(.verification) != nil {
+      try await context.machines.updateMetadata(of: [node]) { (metadata) throws(ForgeError) in
+        if metadata.has(.verification) {
           metadata.parts[.hostKey] = context.blueprint.metadata(node).parts[.hostKey]
         }
+        try metadata.apply(.loggedIn)
       }
       if isAssumedInstalled { difference = try await findDifference(context) }
     }

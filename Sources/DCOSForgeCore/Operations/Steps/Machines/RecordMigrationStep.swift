@@ -13,7 +13,7 @@ struct RecordMigrationStep: Step {
     guard !hosts.contains(vm.record.hypervisor) else { throw .stalePlan(on: node.name) }
     // The old disk copies are marked as superseded last, because a later run plans this step again
     // as long as they are unmarked.
-    try await context.machines.storeMetadata(of: vm)
+    try await context.machines.writer.storeCopy(vm.metadata, on: vm.record.hypervisor)
     var warnings: [String] = []
     for host in hosts {
       var disk = context.blueprint.identity.disks(of: vm)[0].id
@@ -22,10 +22,9 @@ struct RecordMigrationStep: Step {
         warnings.append("\(disk.name) on \(host) is not marked as outdated: it \(refusal.summary)")
         continue
       }
-      var copy = vm
-      copy.record.hypervisor = host
-      copy.metadata.pending = [.superseded]
-      try await context.machines.storeMetadata(of: copy)
+      var copy = vm.metadata
+      try copy.apply(.superseded)
+      try await context.machines.writer.storeCopy(copy, on: host)
     }
     let hint = warnings.isEmpty ? "; \(dcosforge: "disks") lists its old disks" : ""
     return .changed("on \(vm.record.hypervisor)" + hint, warnings: warnings)

@@ -8,7 +8,7 @@ struct ReactivateStep: Step {
   let agent: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    guard try await context.machines.vm(of: agent).metadata.pending.contains(.reactivation) else {
+    guard try await context.machines.vm(of: agent).metadata.has(.reactivation) else {
       return .unchanged("not drained")
     }
     // An agent that has returned to a broken installation never registers.
@@ -16,7 +16,7 @@ struct ReactivateStep: Step {
       return .unchanged("DC/OS is not installed")
     }
     try await reactivate(context)
-    try await context.machines.updateMetadata(of: [agent]) { $0.pending.remove(.reactivation) }
+    try await context.machines.record(.reactivated, of: [agent])
     return .changed("reactivated")
   }
 

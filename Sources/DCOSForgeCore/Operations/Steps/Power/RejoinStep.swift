@@ -24,7 +24,7 @@ struct RejoinStep: Step {
         throw error.category == .timeout ? error.addingAdvice(advice) : error
       }
     }
-    try await context.machines.updateMetadata(of: [node]) { $0.pending.remove(.rejoin) }
+    try await context.machines.record(.rejoined, of: [node])
     return .unchanged("back in the cluster")
   }
 }

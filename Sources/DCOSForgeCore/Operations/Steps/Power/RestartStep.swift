@@ -15,7 +15,7 @@ struct RestartStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let vm = try await context.machines.vm(of: node)
-    let isMember = node.role != .bootstrap && !vm.metadata.pending.contains(.installation)
+    let isMember = node.role != .bootstrap && !vm.metadata.awaitsInstallation
     let masters = context.spec.nodes(.master)
     var mustRejoin = node.role == .master && !vm.metadata.hasNeverJoined
     if mustRejoin, mode == .forced {

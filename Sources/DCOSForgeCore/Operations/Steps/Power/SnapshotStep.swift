@@ -62,7 +62,7 @@ struct SnapshotStep: Step {
     case .revert:
       // The pools of the VM's data disks are recorded first, so that later runs can find the disks
       // that were added after the snapshot, which reverting detaches.
-      try await context.machines.recordDataPools(of: vm.metadata, on: vm.record.hypervisor)
+      try await context.machines.writer.recordDataPools(of: vm.metadata, on: vm.record.hypervisor)
       try await context.gate.revert(vm.record, to: name)
       // Record the revoked SSH keys in the VM's metadata again, because the restored metadata lacks
       // those that were revoked after the snapshot was taken.

@@ -88,10 +88,10 @@ struct StartStep: Step {
       domain.metadata.parts[part] = vm.metadata.parts[part]
     }
     domain.metadata.preserveLiveSettings(of: vm.metadata)
-    if node.role != .bootstrap { domain.metadata.pending.insert(.rejoin) }
+    if node.role != .bootstrap { try domain.metadata.apply(.resized) }
     if changes.contains(where: \.needsFileSystemChange) {
       try await context.machines.growDisks(of: domain, for: node, from: vm.metadata)
-      domain.metadata.pending.insert(.disks)
+      try domain.metadata.apply(.disksGrown)
     }
     try await context.gate.resize(vm.record, to: domain, parts: Set(changes.map(\.part)))
   }

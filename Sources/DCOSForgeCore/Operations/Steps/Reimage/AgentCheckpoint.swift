@@ -33,7 +33,7 @@ struct AgentCheckpoint {
       try await connection.download(
         MesosRepair.checkpointPath, limit: Self.sizeLimit, timeout: context.limits.transfer)
     }
-    try await context.machines.upload(Self.header + archive, as: volume.name, on: volume.hypervisor)
+    try await context.gate.upload(Self.header + archive, as: volume.name, on: volume.hypervisor)
   }
 
   /// Restores the checkpoint, and returns the node's description of what it did.

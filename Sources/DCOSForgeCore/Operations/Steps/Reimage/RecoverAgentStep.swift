@@ -27,15 +27,12 @@ struct RecoverAgentStep: Step {
     }
     // If the VM was resized, the agent's resources are updated, because the restored checkpoint has
     // the old disk sizes.
-    if metadata.pending.contains(.rejoin) {
+    if metadata.has(.rejoin) {
       _ = try await DisksStep(node: agent).setUp(metadata, updatingAgent: true, context)
     }
     _ = try await JoinStep(agent: agent).run(context.limited(to: context.limits.join))
     try await AgentCheckpoint(agent, context).discard()
-    try await context.machines.updateMetadata(of: [agent]) {
-      $0.pending.remove(.recovery)
-      $0.keptSerials = []
-    }
+    try await context.machines.record(.recovered, of: [agent])
     return .changed("back with \(found.count.of("persistent volume"))")
   }
 }

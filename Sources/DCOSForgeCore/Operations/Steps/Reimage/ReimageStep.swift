@@ -27,19 +27,15 @@ struct ReimageStep: Step {
       if savesCheckpoint { try await drain(context) }
       if context.forge.stop.isRaised { throw .stopped }
     }
-    try await machines.updateMetadata(of: [agent]) { metadata in
-      metadata.cancelReplacement()
-      if metadata.pending.insert(.reimage).inserted { metadata.pending.remove(.recovery) }
-      if !savesCheckpoint { metadata.pending.insert(.recovery) }
-      if !metadata.pending.contains(.disks) {
-        metadata.keptSerials = metadata.dataDisks.map(\.serial)
-      }
+    try await machines.updateMetadata(of: [agent]) { (metadata) throws(ForgeError) in
+      let serials = metadata.dataDisks.map(\.serial)
+      try metadata.apply(.reimageAgreed(dataDisks: serials, savesCheckpoint: savesCheckpoint))
     }
     let metadata = try await machines.vm(of: agent).metadata
-    if !metadata.pending.contains(.recovery) {
+    if metadata.lifecycle.reimage == .agreed {
       if isResumed { try await drain(context) }
       try await AgentCheckpoint(agent, context).save()
-      try await machines.updateMetadata(of: [agent]) { $0.pending.insert(.recovery) }
+      try await machines.record(.checkpointSaved, of: [agent])
     }
     let mode: StopMode = isForced || !metadata.hasCompletedFirstBoot ? .forced : .graceful
     _ = try await StopStep(node: agent, mode: mode).run(context)

@@ -66,7 +66,7 @@ extension StepContext {
       let observed = try? await Observer.readHypervisorObjects(of: spec, forge, reachableOnly: true)
     else { return }
     for file in VolumeComparison(spec, observed).missingRecords(blueprint.identity) {
-      try? await machines.upload(KeptVolumes(ids: nil).file, as: file.name, on: file.hypervisor)
+      try? await gate.upload(KeptVolumes(ids: nil).file, as: file.name, on: file.hypervisor)
     }
   }
 }

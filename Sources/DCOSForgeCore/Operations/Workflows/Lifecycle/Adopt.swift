@@ -369,8 +369,8 @@ package struct Adopt: Sendable {
   }
 
   private func record(_ metadata: VMMetadata, of machine: Machine) async throws(ForgeError) {
-    try await context.hypervisors.named(machine.record.hypervisor).setMetadata(
-      metadata, uuid: machine.record.uuid)
+    try await MetadataWriter(ClusterIdentity(spec), context: context).write(
+      metadata, to: machine.record)
   }
 
   // MARK: Errors

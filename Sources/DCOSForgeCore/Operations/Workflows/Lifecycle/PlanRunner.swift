@@ -60,6 +60,20 @@ struct PlanRunner: Sendable {
     return report
   }
 
+  /// Ends the wipes that the plan undoes. The state directory goes first, because a replacement in
+  /// a VM's metadata has no effect unless the state directory has a later generation.
+  func restoreGenerations(of prepared: inout PreparedRun) async throws(ForgeError) {
+    let generations = prepared.plan.restoredGenerations
+    guard !generations.isEmpty else { return }
+    prepared.workflow.wanted.keys = try delegate.restoreKeys(of: generations)
+    let identity = prepared.blueprint.identity
+    for var vm in identity.owned(among: try await context.hypervisors.domains())
+    where vm.metadata.isPendingReplacement && generations[vm.metadata.node] != nil {
+      try vm.metadata.apply(.replacementCanceled)
+      try await MetadataWriter(identity, context: context).write(vm.metadata, to: vm.record)
+    }
+  }
+
   /// Runs the plan, and plans and runs a second time if a step finds it outdated.
   func execute(
     _ prepared: PreparedRun, within consent: Consent, show: @Sendable (Plan) -> Void

@@ -28,6 +28,12 @@ package protocol RunDelegate: Sendable {
 
   func show(_ losses: [Loss])
 
+  /// Says that the run that has just ended was only the first of an undo.
+  func showUndoContinues()
+
+  /// Shows how to continue a request that has stopped before its last part.
+  func showResumption(_ remedy: Remedy)
+
   /// Throws unless the operator agrees to the plan.
   func confirm(_ plan: Plan) async throws(ForgeError) -> Approval
 
@@ -45,4 +51,6 @@ package protocol RunDelegate: Sendable {
 
 extension RunDelegate {
   package var canConfirm: Bool { true }
+  package func showUndoContinues() {}
+  package func showResumption(_ remedy: Remedy) {}
 }

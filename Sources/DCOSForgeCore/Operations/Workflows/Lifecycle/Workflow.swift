@@ -41,9 +41,38 @@ package struct Workflow: Sendable {
     let proposed = try await planned.replacingBrokenVMs(delegate)
     // 3. Stop if the plan is refused. Otherwise show what it destroys or interrupts, and ask the
     //    operator if necessary.
-    let (confirmed, consent) = try await runner.confirm(proposed)
-    // 4. Run the steps, and plan once more if a step finds the plan outdated.
-    return try await runner.apply(confirmed, within: consent)
+    var (prepared, consent) = try await runner.confirm(proposed)
+    // 4. Run the steps. Most requests are one part, but an undo ends with an `up`, and a reimage
+    //    takes one agent at a time.
+    let agreed = prepared.plan
+    let vms = prepared.blueprint.identity.owned(among: prepared.observed.domains)
+    var parts = request.parts(of: agreed, vms: vms.map(\.metadata))[...]
+    defer {
+      if case let agents = parts.flatMap(\.reimaging), let next = agents.first {
+        delegate.showResumption(.reimage(agents, to: "continue from \(next)"))
+      }
+    }
+    var report = RunReport(plan: agreed)
+    while let part = parts.first {
+      if part != prepared.workflow.request {
+        await prepared.closeConnections()
+        prepared = try await Workflow(part, prepared.workflow.wanted, context: context)
+          .prepare(reusing: parts.startIndex == 0 ? prepared.observed : nil)
+      }
+      if part.command != request.command {
+        prepared.plan.warnings += agreed.warnings
+        prepared.plan.goneAgents = agreed.goneAgents
+        (prepared, consent) = try await runner.confirm(prepared)
+      }
+      if parts.count == 1 || !prepared.plan.steps.isEmpty {
+        report = try await runner.apply(prepared, within: consent)
+        guard report.status == .success else { break }
+        if !part.undoing.isEmpty { delegate.showUndoContinues() }
+      }
+      try await runner.restoreGenerations(of: &prepared)
+      parts.removeFirst()
+    }
+    return report
   }
 
   /// Observes the cluster and plans the request, leaving the SSH connections open for the run.

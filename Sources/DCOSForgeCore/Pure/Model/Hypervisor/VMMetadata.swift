@@ -10,40 +10,25 @@ package struct VMMetadata: Hashable, Sendable {
   package var address: IPv4Address
   package var generation: Int
 
+  package static let namespace = "urn:dcosforge:mark:1"
   package static let generations = 1...1_000_000_000
   /// The settings with which the VM was created. A short, public value is stored as is, and any
   /// other as the first sixteen digits of its SHA-256. The host key is stored as the line of its
   /// `.pub` file, without the comment.
   package var parts: [MachinePart: String]
-  /// Whether the VM has accepted a login with cloud-init finished. One that was powered off before
-  /// then must be created again, because a power cut corrupts the files of the first boot, and
-  /// cloud-init does not write them twice.
-  package var hasCompletedFirstBoot = false
-  /// Whether the VM only builds the prepared layer. A run replaces it with the node's real VM.
-  package var isLayerBuilder = false
-  /// Whether the VM is a master that no run has yet verified to be in a ZooKeeper quorum. A master
-  /// without this flag may be in one, even if its VM was created before dcosforge had the flag.
-  package var awaitsQuorumVerification = false
-  /// The name of the snapshot that an unfinished restore still has to apply. The restore clears it,
-  /// because the metadata that was saved with the snapshot replaces the current metadata.
-  package var pendingSnapshotRestore: String?
+  package var lifecycle = VMLifecycle()
+  /// The reason why the stored lifecycle makes no sense, if so. No run changes such a VM.
+  package var flaw: String?
   /// Whether a cluster file manages the VM, so that a run without a cluster file must not touch it.
   package var isFromFile = false
   /// The `id` in the VM's cluster file, which dcosforge 0.3.0 and earlier did not record.
   package var clusterID: String?
-  /// The unfinished work on the VM, for a later run to finish or undo.
-  package var pending: Set<PendingWork> = []
   /// The ID under which the Mesos leader last listed the agent. It is stored because Mesos's
   /// registry keeps no address for an unreachable agent.
   package var agentID: String?
   /// The name of the one system disk that this VM replaced, to which `wipe --undo` returns. The
   /// name stays after the disk is erased. dcosforge 0.4.0 and earlier did not record it.
   package var replacedDisk: String?
-  /// The apps that had persistent volumes on the VM when it was removed, or nil if that is unknown.
-  package var volumeOwners: [String]?
-  /// The serial numbers of the existing data disks, which a run must neither create nor format when
-  /// it finishes the ``pending`` work.
-  package var keptSerials: [String] = []
   /// The fingerprint and comment of each authorized SSH key. dcosforge up to 0.1.0 recorded none.
   package var keyLabels: [String] = []
   /// The fingerprints of keys that left `ssh.authorized_keys`, and of revoked user keys. dcosforge
@@ -67,75 +52,6 @@ package struct VMMetadata: Hashable, Sendable {
   package static func isAgentID(_ text: String) -> Bool {
     (1...128).contains(text.utf8.count)
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-.".contains($0)) }
-  }
-
-  package enum PendingWork: String, CaseIterable, Sendable {
-    /// The installation of DC/OS or, on the bootstrap node, the serving of its files.
-    case installation
-    /// The creation or growth of the file systems on disks that were attached or grown.
-    case disks
-    /// New disks in place of lost ones, so that data disks not in `keptSerials` may be formatted.
-    /// It is set together with `disks`.
-    case newDisks = "new-disks"
-    /// The reactivation of an agent that may have been drained, if it returns to the cluster.
-    case reactivation
-    /// The wait for a resized node to rejoin the cluster.
-    case rejoin
-    /// The verification of a VM that was defined over the disks of one whose metadata was lost. Its
-    /// address and keys are only assumed until the node responds.
-    case verification
-    /// Disks that a migration left on the old hypervisor, and that are outdated because the VM has
-    /// since run without them. Only the metadata's copy in a storage pool has this value.
-    case superseded
-    /// A replacement of the VM to which the operator has agreed. It takes effect once the node's
-    /// generation has been incremented in the state directory. Only a `wipe` that names the node
-    /// erases the old disks; any other command keeps them.
-    case replacement
-    /// A `replacement` that `wipe` started. It does not permit a later run to erase anything.
-    case wiping
-    /// A `replacement` that began while the system disk was missing. The disk may reappear.
-    case missingDisk = "missing-disk"
-    /// An agent ID that may have been marked gone in Mesos. It is set just before dcosforge marks
-    /// the ID, and remains if the replacement is canceled.
-    case gone
-    /// A `replacement` by a wipe that leaves at least one master in place.
-    case mastersStay = "masters-stay"
-    /// A VM that replaces another, and on which DC/OS's installer has not been started.
-    case blank
-    /// A `replacement` of a node that had no finished DC/OS installation to lose.
-    case uninstalled
-    /// A confirmed `wipe --keep-data-disks`, which erases the system disk but no data disk.
-    case reimage
-    /// The wait for a node to rejoin the cluster with a new disk from `wipe --keep-data-disks`.
-    case recovery
-    /// The trial of an installed agent, which has failed or has not run yet.
-    case trial
-  }
-
-  package var isReimaging: Bool { pending.contains(.reimage) || pending.contains(.recovery) }
-
-  package var isPendingReplacement: Bool { pending.contains(.replacement) }
-
-  package mutating func cancelReplacement() {
-    pending.subtract([.replacement, .wiping, .missingDisk, .uninstalled, .mastersStay])
-    volumeOwners = nil
-  }
-
-  /// Whether the agent may have been drained, and can still return to service.
-  package var awaitsReactivation: Bool {
-    role.isAgent && pending.contains(.reactivation) && pending.isDisjoint(with: [.gone, .blank])
-  }
-
-  /// Whether the metadata alone shows that the VM has never been part of the cluster.
-  package var hasNeverJoined: Bool {
-    pending.contains(.blank) || pending.isSuperset(of: [.installation, .uninstalled])
-      || !hasCompletedFirstBoot && !isReimaging
-  }
-
-  /// Whether the node may be removed from the cluster file.
-  package var mayRetire: Bool {
-    let isMasterThatNeverJoined = role == .master && awaitsQuorumVerification && generation == 1
-    return role.isAgent || isMasterThatNeverJoined
   }
 
   package var dataDisks: [DataDisk] { DataDisk.list(in: parts[.dataDisks] ?? "") }

@@ -65,7 +65,7 @@ final class ClusterInventory: Sendable {
       metadata.role != .bootstrap && metadata.hasCompletedFirstBoot
         && !metadata.awaitsQuorumVerification
         && !metadata.isPendingReplacement
-        && !metadata.pending.contains(.installation)
+        && !metadata.awaitsInstallation
     }
   }
 
@@ -152,7 +152,7 @@ final class ClusterInventory: Sendable {
 
   /// Returns whether the agent may have registered with Mesos, judging only by the VMs' metadata.
   func mayHaveRegistered(_ agent: NodeSpec) -> Bool {
-    guard let metadata = vm(of: agent.name)?.metadata, metadata.pending.contains(.installation),
+    guard let metadata = vm(of: agent.name)?.metadata, metadata.awaitsInstallation,
       metadata.agentID == nil, !metadata.isReimaging
     else { return true }
     // dcosforge installs no agent before it has first verified the masters' quorum, so none can

@@ -96,7 +96,7 @@ package struct ClusterOwnership: Sendable {
   package var inaccessibleNodes: [NodeName: ForgeError] {
     var errors: [NodeName: ForgeError] = [:]
     for (record, metadata) in vms where record.disposableDiskReason == nil {
-      guard let host = keys.hosts[metadata.node], !metadata.pending.contains(.verification),
+      guard let host = keys.hosts[metadata.node], !metadata.has(.verification),
         !metadata.isPendingReplacement || metadata.generation >= host.generation,
         !hasHostKey(of: metadata) || keys.missing[metadata.node] != nil
       else { continue }

@@ -65,7 +65,7 @@ struct NodeState {
     needsRollingRestart =
       node.role == .bootstrap
       ? facts?.served != nil && facts?.generated == blueprint.generation.inputs
-      : facts?.dcos.isFinished ?? !vm.metadata.pending.contains(.installation)
+      : facts?.dcos.isFinished ?? !vm.metadata.awaitsInstallation
     if !needsRollingRestart { observation = .notRunning }
   }
 
@@ -80,12 +80,9 @@ struct NodeState {
         restoredMetadata = KeptDiskReview(inventory: inventory).restoredMetadata(of: node)
       }
     case .newDataDisks:
-      var metadata = KeptDiskReview(inventory: inventory).restoredMetadata(
-        of: node, from: vm?.metadata)
-      metadata.pending.formUnion([.disks, .newDisks])
-      metadata.keptSerials = storage.kept.map(\.serial)
       transition = .create
-      restoredMetadata = metadata
+      restoredMetadata = KeptDiskReview(inventory: inventory).restoredMetadata(
+        of: node, from: vm?.metadata, lostAllBut: storage.kept.map(\.serial))
     case .newSystemDisk:
       transition = .create
       keepsDataDisks = true
@@ -122,10 +119,10 @@ struct NodeState {
 
   var hasOnlyNewDisks: Bool {
     node.existing == nil && !reusesSystemDisk && !keepsDataDisks
-      && retainedMetadata?.keptSerials.isEmpty != false
+      && retainedMetadata?.lifecycle.keptSerials.isEmpty != false
   }
 
-  var awaitsRejoin: Bool { vm?.metadata.pending.contains(.rejoin) == true }
+  var awaitsRejoin: Bool { vm?.metadata.has(.rejoin) == true }
 
   var facts: FactsReport? {
     if case .facts(let facts) = observation { facts } else { nil }
@@ -215,7 +212,7 @@ extension [NodeState] {
       nodeState.isAssumedInstalled = nodeState.reusesSystemDisk
       guard nodeState.facts == nil, let metadata = nodeState.vm?.metadata,
         metadata.hasCompletedFirstBoot,
-        !metadata.awaitsQuorumVerification, !metadata.pending.contains(.installation)
+        !metadata.awaitsQuorumVerification, !metadata.awaitsInstallation
       else { return nodeState }
       nodeState.isAssumedInstalled =
         switch nodeState.transition {

@@ -73,11 +73,11 @@ struct NodeStorage {
       $0.presence == .present || $0.presence == .unlisted && domain != .undefined
     }
     .compactMap(\.data)
-    guard let metadata, metadata.pending.contains(.disks),
+    guard let metadata, metadata.awaitsDiskSetup,
       domain != .undefined || metadata.isReimaging,
-      !metadata.pending.isDisjoint(with: [.installation, .newDisks])
+      metadata.awaitsInstallation || metadata.replacesLostDisks
     else { return left }
-    return left.filter { metadata.keptSerials.contains($0.serial) }
+    return left.filter { metadata.lifecycle.keptSerials.contains($0.serial) }
   }
 
   /// The disks with ZooKeeper's snapshots and logs, which stand for all of a master's databases.
@@ -163,7 +163,7 @@ extension ClusterInventory {
       && !name.isEmpty
     let system = disk(
       VolumeID(name, in: identity.poolName, on: host), nil,
-      isExpected: isInPool && !metadata.pending.contains(.reimage))
+      isExpected: isInPool && !metadata.awaitsNewSystemDisk)
     var data: [NodeStorage.Disk] = []
     if !metadata.dataDisks.isEmpty {
       let moved = divergedDisks(of: vm).filter { overlayVolumes(of: $0).isEmpty }.map(\.data)

@@ -89,18 +89,20 @@ package struct KeptData: Sendable {
     default: break
     }
     let older = unused.filter { isRetired || $0.generation != vm?.generation }
-    let owners = Set((vm == nil ? all : older).flatMap { $0.metadata?.volumeOwners ?? [] }).sorted()
+    let owners = Set(
+      (vm == nil ? all : older).flatMap { $0.metadata?.lifecycle.volumeOwners ?? [] }
+    ).sorted()
     func names(_ disks: [KeptDisk]) -> [String] {
       disks.count == all.count ? ["\(node)"] : disks.map(\.id.name)
     }
     // A disk's metadata names no apps if Mesos could not be asked when the disk was replaced. There
     // is no metadata at all if the pool was full, or a run was killed while rewriting it.
     let hasUnaskedDisk = older.contains { disk in
-      disk.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil }
+      disk.metadata.map { $0.mayHaveVolumes && $0.lifecycle.volumeOwners == nil }
         ?? (disk.isSystemDisk && inventory.spec.node(node)?.role.isAgent == true)
     }
     let isUnknown =
-      former?.metadata.map { $0.mayHaveVolumes && $0.volumeOwners == nil }
+      former?.metadata.map { $0.mayHaveVolumes && $0.lifecycle.volumeOwners == nil }
       ?? (former != nil && inventory.spec.node(node)?.role.isAgent == true)
     let volumes =
       !owners.isEmpty
@@ -109,7 +111,7 @@ package struct KeptData: Sendable {
         ? "any persistent volumes that it had; their apps are not recorded" : nil
     let left = older.filter { $0.isLeftByWipe && $0.generation < generation }
     if !left.isEmpty, !isRetired {
-      let isInstalled = vm?.pending.contains(.installation) == false
+      let isInstalled = vm?.awaitsInstallation == false
       return wipes.append(
         UnfinishedWipe(
           node: node, progress: isInstalled ? .reinstalled : .reinstalling,
@@ -135,13 +137,13 @@ package struct KeptData: Sendable {
     let names = group.map(\.description)
     return .undoWipe(
       group.count > 1 && group.count == review.inventory.spec.nodes.count ? ["--all"] : names,
-      to: target.metadata?.pending.contains(.gone) == true
+      to: target.metadata?.has(.gone) == true
         ? "save its old files, although Mesos will refuse the old agent" : "undo it")
   }
 }
 
 extension VMMetadata {
-  var isReimageUndoable: Bool { pending.contains(.reimage) && !pending.contains(.installation) }
+  var isReimageUndoable: Bool { awaitsNewSystemDisk && !awaitsInstallation }
 }
 
 extension ObservedCluster {
@@ -153,7 +155,7 @@ extension ObservedCluster {
       let vm = inventory.vm(of: agent.name)?.metadata
       if case .replace = inventory.transition(agent) { return true }
       return vm?.isReimaging == true
-        || vm?.pending.contains(.installation) != false
+        || vm?.awaitsInstallation != false
           && inventory.formerSystemDisk(of: agent.name)?.isLeftByWipe == true
     }
     return Set(agents.map(\.name))

@@ -17,9 +17,9 @@ struct TrialPlanner {
       !checks.contains(where: { spec.ignoredChecks.contains($0.rawValue) })
     else { return [] }
     let agents = nodeStates.filter { nodeState in
-      let pending = nodeState.vm?.metadata.pending ?? []
-      return nodeState.node.role.isAgent
-        && (nodeState.installReason != nil || !pending.isDisjoint(with: [.installation, .trial]))
+      nodeState.node.role.isAgent
+        && (nodeState.installReason != nil
+          || nodeState.vm.map { $0.metadata.awaitsInstallation || $0.metadata.has(.trial) } == true)
     }
     guard !agents.isEmpty else { return [] }
     var trial = step(

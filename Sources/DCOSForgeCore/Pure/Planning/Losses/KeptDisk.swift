@@ -29,9 +29,9 @@ package struct KeptDisk: Hashable, Sendable {
 
   var isSystemDisk: Bool { !id.name.contains(".data-") }
 
-  var isLeftByWipe: Bool { metadata?.pending.contains(.wiping) == true }
+  var isLeftByWipe: Bool { metadata?.isBeingWiped == true }
 
-  var isOfGoneAgent: Bool { metadata?.pending.contains(.gone) == true }
+  var isOfGoneAgent: Bool { metadata?.has(.gone) == true }
 
   /// Whether the disk's VM was replaced before it had joined the cluster. dcosforge 0.4.0 and
   /// earlier recorded only that its installation was unfinished.
@@ -39,13 +39,11 @@ package struct KeptDisk: Hashable, Sendable {
     guard let metadata else { return false }
     return metadata.hasNeverJoined
       || metadata.replacedDisk == nil && metadata.agentID == nil
-        && metadata.pending.isSuperset(of: [.installation, .replacement])
+        && metadata.awaitsInstallation && metadata.isPendingReplacement
   }
 
   var wasReplacedAsBroken: Bool {
-    guard let metadata else { return false }
-    return metadata.isPendingReplacement
-      && metadata.pending.isDisjoint(with: [.wiping, .missingDisk])
+    metadata?.lifecycle.replacement.map { !$0.isWipe && !$0.lackedSystemDisk } == true
   }
 
   package var erasure: Loss { Loss(.erase, .disk(id), of: node, detail) }

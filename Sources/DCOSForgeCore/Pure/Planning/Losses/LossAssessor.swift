@@ -56,7 +56,7 @@ struct LossAssessor {
 
   func powerOff(_ vm: VM) -> [Loss] {
     let node = vm.metadata.node
-    let hasTasks = vm.metadata.role.isAgent && !vm.metadata.pending.contains(.installation)
+    let hasTasks = vm.metadata.role.isAgent && !vm.metadata.awaitsInstallation
     let deleted = inventory.storage(of: vm).missingFiles.map { ", with the last copy of its \($0)" }
     return [Loss(.powerOff, .vm, of: node, "the VM" + deleted.joined())]
       + (hasTasks ? [tasks(on: node)] : [])

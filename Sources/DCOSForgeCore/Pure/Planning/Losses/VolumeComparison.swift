@@ -72,7 +72,8 @@ package struct VolumeComparison: Sendable {
     holders = Self.holders(
       of: disks.filter { disk in
         disk.volumes != nil
-          || disk.metadata.map { !$0.isPendingReplacement && $0.volumeOwners ?? [] != [] } == true
+          || disk.metadata.map { !$0.isPendingReplacement && $0.lifecycle.volumeOwners ?? [] != [] }
+            == true
       })
   }
 
@@ -87,7 +88,7 @@ package struct VolumeComparison: Sendable {
       return Holder(
         node: disk.node,
         place: .keptDisks(generation: disk.generation, hypervisor: disk.id.hypervisor),
-        volumes: disk.volumes?.ids, owners: disk.metadata?.volumeOwners ?? [])
+        volumes: disk.volumes?.ids, owners: disk.metadata?.lifecycle.volumeOwners ?? [])
     }
   }
 

@@ -25,7 +25,7 @@ struct VolumeLosses {
     guard !observed.hasNeverJoined(vm.metadata) else { return [] }
     // Until a new agent has registered, Mesos may list the old one at the same address.
     let listed = observed.listedAgents?.agents(at: vm.metadata.address).first
-    return vm.metadata.pending.contains(.installation) && listed?.id != vm.metadata.agentID
+    return vm.metadata.awaitsInstallation && listed?.id != vm.metadata.agentID
       ? nil : listed?.volumes
   }
 
@@ -78,7 +78,7 @@ struct VolumeLosses {
 
   private func unknownVolumesLoss(_ metadata: VMMetadata) -> [Loss] {
     metadata.mayHaveVolumes && !inventory.replacement.committed.contains(metadata.node)
-      ? [unknownVolumesLoss(on: metadata.node, owners: metadata.volumeOwners ?? [])] : []
+      ? [unknownVolumesLoss(on: metadata.node, owners: metadata.lifecycle.volumeOwners ?? [])] : []
   }
 
   private func unknownVolumesLoss(on node: NodeName, owners: [String] = []) -> Loss {

@@ -60,7 +60,7 @@ struct MachinePlanner {
     }
     let isUnconfirmed =
       nodeState.vm.map {
-        !$0.metadata.hasCompletedFirstBoot || $0.metadata.pending.contains(.verification)
+        !$0.metadata.hasCompletedFirstBoot || $0.metadata.has(.verification)
       }
       ?? false
     if let reason = nodeState.missingFactsReason
@@ -106,14 +106,13 @@ struct MachinePlanner {
       return .machine(name, returning: nodeState.restoredMetadata)
     }
     var metadata = blueprint.metadata(nodeState.node)
-    metadata.pending.formUnion([.recovery, .disks])
-    if nodeState.replacesDisks { metadata.pending.insert(.newDisks) }
-    metadata.keptSerials = nodeState.storage.kept.map(\.serial)
+    metadata.lifecycle = VMLifecycle(
+      keeping: nodeState.storage.kept.map(\.serial), replacesLostDisks: nodeState.replacesDisks,
+      awaitsQuorum: metadata.awaitsQuorumVerification && !nodeState.keepsMasterData)
     metadata.agentID = nodeState.storage.metadata?.agentID
     metadata.replacedDisk =
       nodeState.replacesDisks
       ? nodeState.storage.system.id.name : nodeState.storage.metadata?.replacedDisk
-    if nodeState.keepsMasterData { metadata.awaitsQuorumVerification = false }
     return .newSystemDisk(name, metadata: metadata)
   }
 

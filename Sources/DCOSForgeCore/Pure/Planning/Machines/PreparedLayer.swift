@@ -26,10 +26,11 @@ package struct PreparedLayer: Hashable, Sendable {
     volumes.contains(disk.name) && volumes.contains(seal.name)
   }
 
-  package func builder(inPlaceOf domain: DomainDefinition) -> DomainDefinition {
+  package func builder(inPlaceOf domain: DomainDefinition, of node: NodeSpec) -> DomainDefinition {
     var domain = domain
     domain.diskVolume = disk.name
-    domain.metadata.isLayerBuilder = true
+    domain.metadata.lifecycle = VMLifecycle(
+      creating: node, replacesVM: domain.metadata.has(.blank), buildsLayer: true)
     return domain
   }
 

@@ -17,7 +17,7 @@ struct ReimagePlanner {
     guard let vm = nodeState.reimagedVM else { return isAgent ? [recovery] : [] }
     let isForced = request.reimaging.contains(name) && request.force
     let listed = try? nodeState.systemVolumes?.get()
-    let hasSavedCheckpoint = vm.metadata.pending.contains(.recovery)
+    let hasSavedCheckpoint = vm.metadata.isPastCheckpoint
     let savesCheckpoint =
       !vm.metadata.isCheckpointFinal && (listed != nil || !hasSavedCheckpoint && !isForced)
     let mounts = vm.metadata.dataDisks.map(\.mount).joined(separator: ", ")
@@ -45,6 +45,6 @@ struct ReimagePlanner {
 extension VMMetadata {
   /// Whether the Mesos agent has not run since its checkpoint was saved.
   var isCheckpointFinal: Bool {
-    pending.contains(.recovery) && !pending.isDisjoint(with: [.reimage, .disks])
+    lifecycle.reimage == .erasing || lifecycle.reimage == .recovering && awaitsDiskSetup
   }
 }

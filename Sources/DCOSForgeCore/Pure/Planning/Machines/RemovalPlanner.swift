@@ -181,7 +181,7 @@ extension Plan {
   ) {
     let drained = ClusterIdentity(spec).owned(among: domains).filter { record, metadata in
       agents.contains(metadata.node) && record.state == .running
-        && metadata.pending.contains(.reactivation) && !metadata.isPendingReplacement
+        && metadata.has(.reactivation) && !metadata.isPendingReplacement
         && !metadata.isReimaging
     }.map(\.metadata)
     let addresses = Dictionary(drained.map { ($0.node, $0.address) }) { first, _ in first }

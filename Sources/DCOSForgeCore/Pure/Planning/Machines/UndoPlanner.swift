@@ -32,7 +32,7 @@ struct UndoPlanner {
         steps += inventory.vm(of: node).map { removalSteps(of: $0, returningTo: disk) } ?? []
       case nil: break
       }
-      if review.targets[node]?.metadata?.pending.contains(.gone) == true {
+      if review.targets[node]?.metadata?.has(.gone) == true {
         gone.append(node)
         warnings.append(Plan.warning(ofGoneAgent: node))
       }

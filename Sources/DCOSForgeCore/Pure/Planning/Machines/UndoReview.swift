@@ -35,11 +35,10 @@ struct UndoReview {
     self.observed = observed
     for node in spec.nodes { targets[node.name] = target(of: node.name) }
     let together = spec.nodes.map(\.name).filter { node in
-      let pending = targets[node]?.metadata?.pending ?? []
-      return pending.contains(.wiping) && !pending.contains(.mastersStay)
+      targets[node]?.metadata?.lifecycle.replacement.map { $0.isWipe && !$0.leavesMasters } == true
     }
     let blank = masters.filter {
-      targets[$0]?.metadata?.pending.contains(.wiping) == true && joinedVM(of: $0) == nil
+      targets[$0]?.metadata?.isBeingWiped == true && joinedVM(of: $0) == nil
     }
     if Set(together).isSuperset(of: masters) {
       inseparable = together
@@ -144,7 +143,7 @@ struct UndoReview {
 extension ObservedCluster {
   func hasNeverJoined(_ vm: VMMetadata) -> Bool {
     guard !vm.hasNeverJoined else { return true }
-    guard vm.pending.contains(.installation), vm.agentID == nil, !vm.isReimaging,
+    guard vm.awaitsInstallation, vm.agentID == nil, !vm.isReimaging,
       case .facts(let facts)? = nodes[vm.node]
     else { return false }
     return !facts.dcos.isFinished && facts.dcos != .installing

@@ -54,7 +54,7 @@ struct PowerPlanner {
     let offline = all.filter { !names.contains($0.node.name) && $0.transition != .keep }
     let masters = all.filter { $0.node.role == .master }
     let isUninstalled = (selected + masters).contains {
-      $0.vm?.metadata.pending.contains(.installation) == true
+      $0.vm?.metadata.awaitsInstallation == true
     }
     var warnings: [String] = []
     if let master = offline.first(where: { $0.node.role == .master }) {
@@ -186,7 +186,7 @@ struct PowerPlanner {
     guard let vm = nodeState.vm else { return "VM does not exist" }
     let isWiped =
       vm.metadata.generation < blueprint.generation(nodeState.node)
-      || vm.metadata.pending.contains(.reimage)
+      || vm.metadata.awaitsNewSystemDisk
     return isWiped ? "a wipe was interrupted" : vm.record.disposableDiskReason
   }
 

@@ -56,7 +56,7 @@ struct StartPlanner {
     if nodeState.reusesSystemDisk {
       let mayBeDrained =
         node.role.isAgent && blueprint.spec.dcos.version.drainsAgents
-        && nodeState.storage.metadata?.pending.contains(.gone) != true
+        && nodeState.storage.metadata?.has(.gone) != true
       return [step(.disks(node.name), reason: "mount the kept disks, and grow them if need be")]
         + (mayBeDrained && nodeState.isAssumedInstalled
           ? [step(.reactivate(node.name), reason: "it may have been drained")] : [])
@@ -70,10 +70,9 @@ struct StartPlanner {
       return disks.map { [step(.disks(node.name), reason: "format and mount \($0)")] } ?? []
     }
     var steps: [PlannedStep] = []
-    let pending = nodeState.vm?.metadata.pending ?? []
     let isResized =
       nodeState.facts == nil && transition.appliedChanges.contains(where: \.needsFileSystemChange)
-    if pending.contains(.disks) || isResized {
+    if nodeState.vm?.metadata.awaitsDiskSetup == true || isResized {
       steps.append(step(.disks(node.name), reason: "mount new disks and grow the file systems"))
     }
     if let state = nodeState.vm?.record.state, state == .paused || state == .saved {

@@ -111,7 +111,7 @@ struct MasterCensus {
 
   private func hasDataToReturnTo(_ master: NodeState) -> Bool {
     master.isReplaced && !master.storage.hasLostMasterData
-      && master.vm?.metadata.pending.contains(.uninstalled) == false
+      && master.vm.map { $0.metadata.lifecycle.replacement?.wasUninstalled != true } == true
   }
 
   /// Returns whether the masters once formed a quorum. Existing machines have no metadata that
@@ -138,7 +138,7 @@ struct MasterCensus {
       let node = master.node
       guard node.existing == nil, !request.erasesDisks(of: node.name) else { return false }
       if let metadata = master.vm?.metadata {
-        return !metadata.awaitsQuorumVerification && !metadata.pending.contains(.wiping)
+        return !metadata.awaitsQuorumVerification && !metadata.isBeingWiped
           && !master.storage.missing.isEmpty
       }
       if master.outcome != .empty || inventory.replacement.nodes.contains(node.name) { return true }

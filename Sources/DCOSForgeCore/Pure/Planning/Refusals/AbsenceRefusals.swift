@@ -6,8 +6,7 @@ extension Blueprint {
   package func emptyPoolRefusal(_ contents: PoolContents, _ domains: [DomainRecord]) -> ForgeError?
   {
     let expected = identity.owned(among: domains).filter { record, metadata in
-      metadata.hasCompletedFirstBoot && !metadata.isLayerBuilder
-        && !metadata.pending.contains(.wiping)
+      metadata.hasCompletedFirstBoot && !metadata.isBeingWiped
         && record.diskPath == record.diskName.map { "\(contents.path)/\($0)" }
         && record.diskPath != nil
     }

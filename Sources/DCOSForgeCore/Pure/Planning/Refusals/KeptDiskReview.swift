@@ -38,30 +38,22 @@ struct KeptDiskReview {
 
   /// Returns the metadata for a new VM on the node's kept disks. It names only the SSH keys that
   /// the system disk is known to have.
-  func restoredMetadata(of node: NodeSpec, from current: VMMetadata? = nil) -> VMMetadata {
+  func restoredMetadata(
+    of node: NodeSpec, from current: VMMetadata? = nil, lostAllBut serials: [String]? = nil
+  ) -> VMMetadata {
     var metadata = blueprint.metadata(node)
-    // The reused system disk has already booted once. If it is a master's disk, that master may
-    // already belong to the ZooKeeper ensemble.
-    metadata.hasCompletedFirstBoot = true
-    metadata.awaitsQuorumVerification = current?.awaitsQuorumVerification ?? false
     let former = current ?? formerMetadata(of: node)
+    // A master's disk without a VM may belong to the ZooKeeper ensemble, whatever its copy says.
+    metadata.lifecycle = VMLifecycle(
+      node, returningTo: former?.lifecycle, awaitsQuorum: current?.awaitsQuorumVerification == true,
+      lostAllBut: serials)
     metadata.parts[.hostKey] = former?.parts[.hostKey]
     metadata.parts[.userKey] = former?.parts[.userKey] ?? metadata.parts[.userKey]
     metadata.userKeys = former?.userKeys ?? metadata.userKeys
     metadata.nextHostKey = former?.nextHostKey
     metadata.agentID = former?.agentID
     metadata.replacedDisk = former?.replacedDisk
-    metadata.pending.formUnion(former?.pending.intersection([.blank, .gone]) ?? [])
     metadata.parts[.image] = former?.parts[.image] ?? metadata.parts[.image]
-    if let former, former.isReimaging {
-      metadata.pending.formUnion(former.pending.intersection([.reimage, .recovery, .disks]))
-      metadata.keptSerials = former.keptSerials
-    }
-    // When a wipe is undone, remove the metadata's mark that the installation is unfinished. A
-    // health check normally removes it, but `wipe --undo` runs none.
-    if let former, former.isPendingReplacement, !former.pending.contains(.installation) {
-      metadata.pending.remove(.installation)
-    }
     if let former { metadata.preserveLiveSettings(of: former) }
     if current == nil, disks(of: node).allSatisfy({ $0.metadata == nil }) {
       // Without stored metadata, the disk's authorized keys and DNS resolvers are unknown until
@@ -70,7 +62,6 @@ struct KeptDiskReview {
       metadata.parts[.resolvers] = nil
       metadata.keyLabels = []
     }
-    if former == nil { metadata.pending.insert(.verification) }
     return metadata
   }
 
@@ -160,7 +151,7 @@ struct KeptDiskReview {
     if let disk = disks(of: nodeState.node).first, inventory.replacement.nodes.isEmpty,
       !request.replacesMissingDisks,
       inventory.owned.allSatisfy({
-        $0.record.hypervisor != host || $0.metadata.pending.contains(.installation)
+        $0.record.hypervisor != host || $0.metadata.awaitsInstallation
           || $0.metadata.role == .bootstrap
       }),
       !inventory.keptDisks.contains(where: {
@@ -263,5 +254,5 @@ struct KeptDiskReview {
 }
 
 extension KeptDisk {
-  var isMarkedSuperseded: Bool { metadata?.pending.contains(.superseded) == true }
+  var isMarkedSuperseded: Bool { metadata?.lifecycle.setup == .superseded }
 }

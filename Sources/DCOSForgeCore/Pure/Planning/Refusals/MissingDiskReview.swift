@@ -73,7 +73,7 @@ struct MissingDiskReview {
   /// operator may have put the original back since.
   var interruptedDiskReplacementRefusal: ForgeError? {
     guard let vm = inventory.vm(of: node), !vm.metadata.hasCompletedFirstBoot,
-      vm.metadata.pending.contains(.newDisks),
+      vm.metadata.replacesLostDisks,
       vm.record.diskName?.contains(".system-") != true,
       !inventory.request.replacesMissingDisks
     else { return nil }

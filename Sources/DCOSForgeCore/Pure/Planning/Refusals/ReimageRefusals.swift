@@ -25,7 +25,7 @@ struct ReimageRefusals {
     }
     guard let vm = nodeState.vm,
       vm.metadata.isReimaging
-        || vm.metadata.hasCompletedFirstBoot && !vm.metadata.pending.contains(.disks)
+        || vm.metadata.hasCompletedFirstBoot && !vm.metadata.awaitsDiskSetup
     else { return refused("its VM or its disks are not set up", [.run("up")]) }
     if let refusal = absence.unrecordedWipeRefusal(nodeState) { return refusal }
     let changes = vm.metadata.changes(
@@ -41,7 +41,7 @@ struct ReimageRefusals {
       var refusal = MissingDiskReview(nodeState, inventory).error
       // `repair` is not offered as a remedy, because it would only resume the unfinished
       // replacement of the system disk that is being refused here.
-      if vm.metadata.pending.contains(.reimage) { refusal?.next = [.restoreVolume, .wipe(name)] }
+      if vm.metadata.awaitsNewSystemDisk { refusal?.next = [.restoreVolume, .wipe(name)] }
       return refusal
     }
     if !vm.metadata.isCheckpointFinal, let change = unusableLogin(nodeState) {
@@ -51,7 +51,7 @@ struct ReimageRefusals {
         [.revert(), .external(.fixNode, user)])
     }
     guard request.reimaging.contains(node.name), !request.force,
-      !vm.metadata.pending.contains(.reimage),
+      !vm.metadata.awaitsNewSystemDisk,
       !vm.metadata.isCheckpointFinal
     else { return nil }
     let force = Remedy.reimageWithoutCheckpoint(node.name)

@@ -6,8 +6,7 @@ import ForgePlanning
 extension InvariantState {
   /// Records a booted VM's disks and hand-attached devices, so that their loss can be detected.
   mutating func recordDisksAndDevices(of domain: SimulatedWorld.Domain, in world: SimulatedWorld) {
-    guard domain.record.metadata?.hasCompletedFirstBoot == true, let definition = domain.definition,
-      domain.record.metadata?.isLayerBuilder == false
+    guard domain.record.metadata?.hasCompletedFirstBoot == true, let definition = domain.definition
     else { return }
     let host = domain.record.hypervisor
     devices[domain.record.name] = domain.record.extraDevices

@@ -52,7 +52,7 @@ extension InvariantState {
         // up at once (`parallel.preparations`).
         let metadata = id.node.flatMap { domain($0, world)?.record.metadata }
         return id.kind.row.usesPreparationSlot
-          && (id.kind != .reachable || metadata?.pending.contains(.installation) != false)
+          && (id.kind != .reachable || metadata?.awaitsInstallation != false)
       }.map(\.node)
     ).count
     let lanes = Lane.allCases.map { lane in
@@ -76,8 +76,9 @@ extension InvariantState {
       guard case .wipe(let named) = act, node.role.isAgent, !named.contains(node.name) else {
         return false
       }
-      let pending = domain(node.name, world)?.record.metadata?.pending ?? [.installation]
-      return !pending.isDisjoint(with: [.installation, .replacement, .reimage, .recovery])
+      let metadata = domain(node.name, world)?.record.metadata
+      return metadata.map { $0.awaitsInstallation || $0.isPendingReplacement || $0.isReimaging }
+        ?? true
     }
     for node in spec.nodes where node.name != omitted && !spared.contains(node) {
       guard let machine = world.node(node.name), machine.isUp else {

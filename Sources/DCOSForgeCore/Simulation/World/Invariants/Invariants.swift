@@ -218,7 +218,7 @@ package struct InvariantState: Sendable {
     guard act != .destroy, !replacedNodes.contains(node) else { return false }
     let metadata = domain(node, world)?.record.metadata
     return metadata.map {
-      $0.isReimaging && !$0.pending.contains(.newDisks) && everReimaged.contains(node)
+      $0.isReimaging && !$0.replacesLostDisks && everReimaged.contains(node)
     }
       ?? reimaging.contains(node)
   }

@@ -1,0 +1,79 @@
+/// The questions that planners and steps ask about a VM's lifecycle.
+extension VMMetadata {
+  package func has(_ mark: VMLifecycle.Mark) -> Bool { lifecycle.marks.contains(mark) }
+
+  package var isLayerBuilder: Bool { lifecycle.setup == .buildingLayer }
+  package var hasCompletedFirstBoot: Bool { lifecycle.setup > .firstBoot }
+  package var awaitsInstallation: Bool { lifecycle.setup < .installed }
+  package var awaitsQuorumVerification: Bool { has(.quorum) }
+  package var awaitsDiskSetup: Bool { lifecycle.disks != nil }
+  package var replacesLostDisks: Bool { lifecycle.disks == .replaceLost }
+  package var pendingSnapshotRestore: String? { lifecycle.awaitedSnapshot }
+  package var isPendingReplacement: Bool { lifecycle.replacement != nil }
+  package var isBeingWiped: Bool { lifecycle.replacement?.isWipe == true }
+  package var isReimaging: Bool { lifecycle.reimage != nil }
+
+  /// Whether a reimage has yet to define the VM with a new system disk.
+  package var awaitsNewSystemDisk: Bool { isReimaging && lifecycle.reimage != .recovering }
+
+  /// Whether a reimage has saved the agent's checkpoint, or has given it up.
+  package var isPastCheckpoint: Bool { isReimaging && lifecycle.reimage != .agreed }
+
+  /// Whether the agent may have been drained, and can still return to service.
+  package var awaitsReactivation: Bool {
+    role.isAgent && has(.reactivation) && !has(.gone) && !has(.blank)
+  }
+
+  /// Whether the metadata alone shows that the VM has never been part of the cluster.
+  package var hasNeverJoined: Bool {
+    has(.blank) || awaitsInstallation && lifecycle.replacement?.wasUninstalled == true
+      || !hasCompletedFirstBoot && !isReimaging
+  }
+
+  /// Whether the node may be removed from the cluster file.
+  package var mayRetire: Bool {
+    let isMasterThatNeverJoined = role == .master && awaitsQuorumVerification && generation == 1
+    return role.isAgent || isMasterThatNeverJoined
+  }
+
+  /// Applies the events in order. One that the state does not allow shows that the plan is stale.
+  package mutating func apply(_ events: VMLifecycle.Event...) throws(ForgeError) {
+    for event in events {
+      guard let next = lifecycle.applying(event) else { throw .stalePlan(on: node) }
+      lifecycle = next
+    }
+  }
+}
+
+extension ForgeError {
+  package static func stalePlan(
+    _ summary: String = "the VM changed after planning", on node: NodeName
+  ) -> ForgeError {
+    ForgeError(
+      .refused, summary, on: node.description,
+      next: [.retry("run the command again to see a new plan")], disposition: .final)
+  }
+
+  package static func flawedMetadata(of node: NodeName, _ flaw: String, _ cure: Remedy) -> Self {
+    ForgeError(
+      .refused, "its stored metadata makes no sense", on: node.description, observed: flaw,
+      next: [.external(.useOtherTool, "if a newer dcosforge wrote it, use that version"), cure],
+      disposition: .final)
+  }
+}
+
+extension DomainRecord {
+  package func flawRefusal(uri: String) -> ForgeError? {
+    guard let metadata else { return nil }
+    let isSuperseded = metadata.lifecycle.setup == .superseded
+    guard let flaw = isSuperseded ? "pending has superseded, which only a copy may" : metadata.flaw
+    else { return nil }
+    let scope: ArgumentList = state.isOn ? ["--config", "--live"] : ["--config"]
+    let edit: ArgumentList = [
+      "metadata", name, VMMetadata.namespace, "--key", "dcosforge", "--edit", scope,
+    ]
+    return .flawedMetadata(
+      of: metadata.node, "\(location): \(flaw)",
+      .external(.configureHost, "correct that attribute", command: .virsh(edit, uri: uri)))
+  }
+}
