@@ -20,7 +20,8 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
 
       A wipe takes hold of a node only when it powers that node's VM off, and of all its \
       masters with the first. If it is stopped earlier, the node stays as it is, and a drained \
-      agent returns to service.
+      agent returns to service. With --keep-data-disks, it takes hold of one agent at a time, \
+      once that agent is drained; up finishes that agent, and wipes no other.
 
       The last step erases the old disks, data disks included. Until then, --undo returns the node \
       to them, unless that would do harm: a master cannot return once its replacement has joined \

@@ -22,7 +22,7 @@ package enum Commit: Hashable, Sendable {
 /// The decision to give nodes new VMs, the only way to get clean ones: DC/OS has no uninstaller.
 /// Once a node's VM is powered off, the wipe is recorded in its metadata and the generation is
 /// incremented. From then on the wipe has taken hold of the node: any later run goes on replacing
-/// it, and keeps its disks.
+/// it, and keeps its disks. `wipe --keep-data-disks` does not use this; see `ReimageStep`.
 package struct WipeCommit: Hashable, Sendable {
   /// The highest generation among each node's VM and kept disks. A wipe continues from there, so
   /// that it never reuses existing disks.

@@ -122,6 +122,8 @@ package struct Request: Hashable, Sendable {
   /// Returns whether the node's old disks are erased. A replacement by `up` or `repair` keeps them.
   package func erasesDisks(of node: NodeName) -> Bool { wiping.contains(node) }
 
+  /// Returns whether the run needs `--yes` or the cluster's name. At a terminal, any other loss
+  /// still gets a question.
   func needsConfirmation(_ losses: [Loss]) -> Bool {
     switch action {
     case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _), .rotateKeys: true

@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// A step that reactivates an agent that was drained for a restart.
+/// A step that reactivates an agent that a run has drained.
 struct ReactivateStep: Step {
   let agent: NodeSpec
 

@@ -23,7 +23,7 @@ struct ReimageStep: Step {
       // Discard any saved Mesos checkpoint, which may remain if restoring a snapshot canceled an
       // earlier `wipe --keep-data-disks`.
       try await AgentCheckpoint(agent, context).discard()
-      // Drain before the wipe is committed below, because a drain can be taken back.
+      // Drain before the wipe is committed below, because a drained agent can be reactivated.
       if savesCheckpoint { try await drain(context) }
       if context.forge.stop.isRaised { throw .stopped }
     }

@@ -18,13 +18,14 @@ package struct VMLifecycle: Hashable, Sendable {
   }
 
   /// The stages in which a node gets a new system disk and keeps its data disks and generation, as
-  /// with `wipe --keep-data-disks`. Any `up` continues from the stage that it finds.
+  /// with `wipe --keep-data-disks`. Any `up` continues from the stage that it finds, but needs
+  /// consent while the old system disk exists. Until then, `wipe --undo` cancels the reimage.
   package enum Reimage: Sendable {
     /// The old system disk is intact, and the agent's checkpoint has yet to be saved from it.
     case agreed
-    /// The checkpoint is saved or given up, so the old system disk may be erased already.
+    /// The checkpoint is in the pool or was given up. The old system disk may or may not exist.
     case erasing
-    /// The VM has its new system disk, and the node has yet to rejoin with its old data.
+    /// The VM is defined with a new system disk, and the node has yet to rejoin with its old data.
     case recovering
   }
 

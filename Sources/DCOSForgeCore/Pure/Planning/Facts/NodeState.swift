@@ -161,12 +161,12 @@ struct NodeState {
     return facts.prerequisites.contains { $0.item == "docker:service" && !$0.needsFix }
   }
 
-  var reimagedVM: VM? {
+  var vmToReimage: VM? {
     if case .remake = transition, keepsDataDisks { vm } else { nil }
   }
 
   func reimageChanges(to blueprint: Blueprint) -> [MachineChange] {
-    reimagedVM.map {
+    vmToReimage.map {
       MachineChange.changes(
         from: $0.metadata, to: blueprint.metadata(node, comparedTo: $0.metadata))
     } ?? []

@@ -81,7 +81,7 @@ package struct KeptData: Sendable {
     switch review.targets[node] {
     case .oldVM(let old)? where old.metadata.generation < generation:
       return wipes.append(UnfinishedWipe(node: node, progress: .oldVMExists, undo: undo))
-    case .reimagedVM?:
+    case .vmToReimage?:
       return wipes.append(UnfinishedWipe(node: node, progress: .reimaging, undo: undo))
     case .disk(let disk)? where unused.contains(disk):
       former = disk
@@ -143,6 +143,7 @@ package struct KeptData: Sendable {
 }
 
 extension VMMetadata {
+  /// Whether the reimage can be undone, provided that the old system disk still exists.
   var isReimageUndoable: Bool { awaitsNewSystemDisk && !awaitsInstallation }
 }
 

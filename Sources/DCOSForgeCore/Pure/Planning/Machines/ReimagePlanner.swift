@@ -14,19 +14,19 @@ struct ReimagePlanner {
     let recovery = step(
       .recoverAgent(name, volumes: Set(nodeState.agent?.volumes.map(\.id) ?? [])),
       reason: "must return with its persistent volumes")
-    guard let vm = nodeState.reimagedVM else { return isAgent ? [recovery] : [] }
+    guard let vm = nodeState.vmToReimage else { return isAgent ? [recovery] : [] }
     let isForced = request.reimaging.contains(name) && request.force
     let listed = try? nodeState.systemVolumes?.get()
-    let hasSavedCheckpoint = vm.metadata.isPastCheckpoint
+    // A checkpoint that can be read is saved, even again. Otherwise, only `--force` gives it up.
     let savesCheckpoint =
-      !vm.metadata.isCheckpointFinal && (listed != nil || !hasSavedCheckpoint && !isForced)
+      !vm.metadata.isCheckpointFinal && (listed != nil || !vm.metadata.isPastCheckpoint && !isForced)
     let mounts = vm.metadata.dataDisks.map(\.mount).joined(separator: ", ")
     var reimage = step(
       .reimage(name, savesCheckpoint: savesCheckpoint, isForced: isForced),
       reason: "erase the system disk" + (mounts.isEmpty ? "" : "; keep \(mounts)"))
     if request.reimaging.count > 1 { reimage.reason += "; one agent at a time" }
     reimage.losses = assessor.losses(reimaging: vm, volumes: listed?.ids ?? [])
-    if !savesCheckpoint, !hasSavedCheckpoint {
+    if !savesCheckpoint, !vm.metadata.isPastCheckpoint {
       let detail = "any reservations and persistent volumes on its system disk, which is unreadable"
       reimage.losses.append(Loss(.erase, .data, of: name, detail))
     } else if listed == nil, isAgent, !reimage.erasedDisks.isEmpty, vm.metadata.mayHaveVolumes {

@@ -26,7 +26,7 @@ struct UndoPlanner {
     for node in nodes {
       switch review.targets[node] {
       case .oldVM(let vm): generations[node] = vm.metadata.generation
-      case .reimagedVM: steps.append(step(.resumeAgent(node), reason: "keeps its system disk"))
+      case .vmToReimage: steps.append(step(.resumeAgent(node), reason: "keeps its system disk"))
       case .disk(let disk):
         generations[node] = disk.generation
         steps += inventory.vm(of: node).map { removalSteps(of: $0, returningTo: disk) } ?? []

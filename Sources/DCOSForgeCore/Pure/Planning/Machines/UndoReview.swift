@@ -8,12 +8,12 @@ struct UndoReview {
     /// The VM that the wipe has not removed yet.
     case oldVM(VM)
     /// The VM whose system disk `wipe --keep-data-disks` has not erased yet.
-    case reimagedVM(VM)
+    case vmToReimage(VM)
     case disk(KeptDisk)
 
     var metadata: VMMetadata? {
       switch self {
-      case .oldVM(let vm), .reimagedVM(let vm): vm.metadata
+      case .oldVM(let vm), .vmToReimage(let vm): vm.metadata
       case .disk(let disk): disk.metadata
       }
     }
@@ -52,7 +52,7 @@ struct UndoReview {
       let system = inventory.blueprint.identity.disks(of: vm)[0].id
       let hasDisk = inventory.presence(of: system) != .missing
       if vm.metadata.isPendingReplacement, hasDisk || vm.record.state.isOn { return .oldVM(vm) }
-      if vm.metadata.isReimageUndoable, hasDisk { return .reimagedVM(vm) }
+      if vm.metadata.isReimageUndoable, hasDisk { return .vmToReimage(vm) }
     }
     return inventory.formerSystemDisk(of: node).map(Target.disk)
   }

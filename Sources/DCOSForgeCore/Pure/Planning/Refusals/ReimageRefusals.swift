@@ -13,7 +13,7 @@ struct ReimageRefusals {
     let node = nodeState.node
     let name = "\(nodeState.node.name)"
     if nodeState.replacesDisks { return nodeState.vm.flatMap(divergenceRefusal) }
-    guard request.reimaging.contains(node.name) || nodeState.reimagedVM != nil else { return nil }
+    guard request.reimaging.contains(node.name) || nodeState.vmToReimage != nil else { return nil }
     func refused(_ observed: String, _ next: [Remedy]) -> ForgeError {
       ForgeError(
         .refused, "cannot be reimaged with its data disks", on: name, observed: observed, next: next
