@@ -23,6 +23,7 @@ import Testing
   @Test func formsOfEarlierReleasesAreConverted() throws {
     #expect(
       try read("pending='wipe uninstalled'") == read("pending='replacement uninstalled wiping'"))
+    #expect(try read("pending='uninstalled'") == read(""))
     // Formats 1 and 2 have no attribute `pending`.
     #expect(try read("answered='no'").awaitsInstallation)
     #expect(try read("answered='yes' prepares-layer='yes'").lifecycle.setup == .buildingLayer)
@@ -33,7 +34,6 @@ import Testing
     ("pending='wiping'", "has wiping without replacement"),
     ("pending='masters-stay'", "has masters-stay without replacement"),
     ("pending='missing-disk'", "has missing-disk without replacement"),
-    ("pending='uninstalled'", "has uninstalled without replacement"),
     ("pending='new-disks'", "has new-disks without disks"),
     ("pending='replacement superseded'", "cannot go with superseded"),
     ("pending='recovery' prepares-layer='yes'", "cannot go with prepares-layer"),

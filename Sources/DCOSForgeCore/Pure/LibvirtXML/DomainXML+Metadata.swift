@@ -94,6 +94,8 @@ extension DomainXML {
     var words = Set(root.words("pending") ?? [])
     // dcosforge up to 0.3.0 writes the single word `wipe`.
     if words.remove("wipe") != nil { words.formUnion(["replacement", "wiping"]) }
+    // 0.3.0 leaves this word behind when it cancels a replacement.
+    if !words.contains("replacement") { words.remove("uninstalled") }
     func take(_ word: String) -> Bool { words.remove(word) != nil }
 
     let stages: [(VMLifecycle.Setup, Bool)] = [

@@ -93,6 +93,19 @@ import Testing
     #expect(line.hasSuffix("generation 1, host key \(print), user key authorized"))
   }
 
+  @Test func adoptChangesNothingWhileAStoredLifecycleMakesNoSense() throws {
+    let bench = try AdoptionBench(seed: 303)
+    try bench.up(try bench.stateDirectory("old"))
+    let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
+    bench.cluster.change { $0.domains[uuid]?.record.metadata?.flaw = "unknown" }
+    let changes = bench.cluster.state.changes
+    let error = #expect(throws: ForgeError.self) {
+      try bench.adopt(try bench.stateDirectory("new"), as: bench.operatorKey)
+    }
+    #expect(error?.summary.contains("makes no sense") == true)
+    #expect(bench.cluster.state.changes == changes)
+  }
+
   @Test func adoptLeavesACompleteStateDirectoryUnchanged() throws {
     let bench = try AdoptionBench(seed: 303)
     let stateDirectory = try bench.stateDirectory("old")

@@ -26,7 +26,7 @@ import Testing
     let changes = bench.cluster.state.changes
     let error = try #require(throws: ForgeError.self) { try bench.up(yes: true) }
     #expect(error.subject == "lxb001" && error.observed.contains("wiping without replacement"))
-    #expect(error.advice.contains("urn:dcosforge:mark:1 --key dcosforge --edit --config --live"))
+    #expect(error.advice.contains(/--edit --config && virsh .* --edit --live/))
     #expect(bench.cluster.state.changes == changes)
     bench.changeDomain("lxb001") { $0.metadata = sound }
     #expect(try !bench.plan().hasChanges && bench.node("lxb001").disk == disk)

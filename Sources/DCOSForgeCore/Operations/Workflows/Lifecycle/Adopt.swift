@@ -92,6 +92,7 @@ package struct Adopt: Sendable {
     }
     var stored = try stateDirectory.readKeys(for: spec).all
     if !isDryRun, let fault = stored.faults.min(by: { $0.key < $1.key })?.value { throw fault }
+    if let refusal = observed.flawRefusal(of: spec) { throw refusal }
     if let comment = commentOfNewUserKey(stored, identity.owned(among: domains).map(\.metadata)) {
       if isDryRun {
         stored.userPublicLine = ""

@@ -61,10 +61,11 @@ package struct Workflow: Sendable {
       }
       if part.command != request.command {
         prepared.plan.warnings += agreed.warnings
-        prepared.plan.goneAgents = agreed.goneAgents
         (prepared, consent) = try await runner.confirm(prepared)
       }
-      if parts.count == 1 || !prepared.plan.steps.isEmpty {
+      if parts.count > 1, prepared.plan.steps.isEmpty {
+        await prepared.closeConnections()
+      } else {
         report = try await runner.apply(prepared, within: consent)
         guard report.status == .success else { break }
         if !part.undoing.isEmpty { delegate.showUndoContinues() }
@@ -72,6 +73,7 @@ package struct Workflow: Sendable {
       try await runner.restoreGenerations(of: &prepared)
       parts.removeFirst()
     }
+    report.plan.goneAgents = agreed.goneAgents
     return report
   }
 

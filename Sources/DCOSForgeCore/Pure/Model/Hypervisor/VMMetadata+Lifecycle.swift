@@ -53,27 +53,4 @@ extension ForgeError {
       .refused, summary, on: node.description,
       next: [.retry("run the command again to see a new plan")], disposition: .final)
   }
-
-  package static func flawedMetadata(of node: NodeName, _ flaw: String, _ cure: Remedy) -> Self {
-    ForgeError(
-      .refused, "its stored metadata makes no sense", on: node.description, observed: flaw,
-      next: [.external(.useOtherTool, "if a newer dcosforge wrote it, use that version"), cure],
-      disposition: .final)
-  }
-}
-
-extension DomainRecord {
-  package func flawRefusal(uri: String) -> ForgeError? {
-    guard let metadata else { return nil }
-    let isSuperseded = metadata.lifecycle.setup == .superseded
-    guard let flaw = isSuperseded ? "pending has superseded, which only a copy may" : metadata.flaw
-    else { return nil }
-    let scope: ArgumentList = state.isOn ? ["--config", "--live"] : ["--config"]
-    let edit: ArgumentList = [
-      "metadata", name, VMMetadata.namespace, "--key", "dcosforge", "--edit", scope,
-    ]
-    return .flawedMetadata(
-      of: metadata.node, "\(location): \(flaw)",
-      .external(.configureHost, "correct that attribute", command: .virsh(edit, uri: uri)))
-  }
 }

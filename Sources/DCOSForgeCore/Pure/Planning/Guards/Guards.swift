@@ -35,7 +35,7 @@ struct Guards {
     if request.force, kind.isSkippedByForce { return nil }
     return switch kind {
     case .selection: request.selectionRefusal(spec, replacing: inventory.replacement.nodes)
-    case .metadata: flawRefusal
+    case .metadata: observed.flawRefusal(of: spec)
     case .hypervisors: hypervisorRefusal
     // Without the cluster's SSH keys, a wipe could drain no agent, and the remaining nodes would
     // have different keys than the new ones.
@@ -61,26 +61,6 @@ struct Guards {
 
   private func masters(among nodes: some Sequence<NodeName>) -> [NodeName] {
     spec.nodes(.master).map(\.name).filter(nodes.contains)
-  }
-
-  /// Refuses every request while a VM's lifecycle is unknown, because any of them would plan with
-  /// it.
-  private var flawRefusal: ForgeError? {
-    func uri(_ name: String) -> String { spec.hypervisors.first { $0.name == name }?.uri ?? "" }
-    for (vm, _) in inventory.owned {
-      if let refusal = vm.flawRefusal(uri: uri(vm.hypervisor)) { return refusal }
-    }
-    let identity = inventory.blueprint.identity
-    for disk in inventory.keptDisks {
-      guard let flaw = disk.metadata?.flaw else { continue }
-      let copy = identity.volumes(of: disk.node, generation: disk.generation).metadataVolume
-      let delete = AdvisedCommand.virsh(
-        ["vol-delete", "--pool", identity.poolName, copy], uri: uri(disk.id.hypervisor))
-      return .flawedMetadata(
-        of: disk.node, "volume \(copy): \(flaw)",
-        .external(.removeCopy, "delete that description, which keeps the disks", command: delete))
-    }
-    return nil
   }
 
   private var lastCopyRefusal: ForgeError? {
