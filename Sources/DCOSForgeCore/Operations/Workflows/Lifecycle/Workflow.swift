@@ -55,9 +55,10 @@ package struct Workflow: Sendable {
     var report = RunReport(plan: agreed)
     while let part = parts.first {
       if part != prepared.workflow.request {
-        await prepared.closeConnections()
+        let isFirst = parts.startIndex == 0
+        if isFirst { await prepared.closeConnections() }
         prepared = try await Workflow(part, prepared.workflow.wanted, context: context)
-          .prepare(reusing: parts.startIndex == 0 ? prepared.observed : nil)
+          .prepare(reusing: isFirst ? prepared.observed : nil)
       }
       if part.command != request.command {
         prepared.plan.warnings += agreed.warnings
