@@ -157,11 +157,7 @@ import Testing
 
   @Test func undoOfAWipeThatBeganDuringAReimageKeepsTheSystemDisk() throws {
     let cluster = try InterruptedCluster("wipe-over-keep-data-disks")
-    let report = try cluster.undo()
-    withKnownIssue("the first undo cancels only the wipe, and then cannot start the VM") {
-      try report.check()
-    }
-    if report.status != .success { try cluster.undo().check() }
+    try cluster.undo().check()
     try expectUndone(cluster)
   }
 
@@ -169,7 +165,8 @@ import Testing
     let cluster = try InterruptedCluster("wipe-agent-gone")
     let warnings = try cluster.bench.plan(cluster.undoRequest).warnings
     #expect(warnings.contains { $0.contains("a1 was marked gone") })
-    try cluster.undo().check()
+    let report = try cluster.undo()
+    #expect(report.status == .success && report.plan.goneAgents == [Samples.name("a1")])
     #expect(try cluster.generations == [1] && cluster.bench.node("a1").residentVolumes.count == 1)
     #expect(cluster.lostDisks.subtracting(cluster.announcedDisks) == [] && cluster.hasAppData)
   }
@@ -255,7 +252,7 @@ private struct InterruptedCluster {
 
   func undo() throws -> RunReport {
     let request = undoRequest
-    return try run { try await Workflow(request, $0, context: $1).undoWipe(delegate: $2) }
+    return try run { try await Workflow(request, $0, context: $1).run(delegate: $2) }
   }
 
   func problems() throws -> [Problem]? {

@@ -1,7 +1,7 @@
 import Testing
 
-@testable import ForgeKeys
 @testable import ForgeSSH
+@testable import ForgeSupport
 @testable import ForgeTestBasics
 
 @Suite(.limited(.cpu)) struct ServerOfferTests {

@@ -1,4 +1,3 @@
-import ForgeKeys
 import ForgeModel
 import ForgeSupport
 

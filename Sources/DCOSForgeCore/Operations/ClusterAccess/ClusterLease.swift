@@ -9,8 +9,6 @@ package struct ClusterLease: Sendable {
   package static let renewalInterval = Duration.seconds(5)
   /// The time without a renewal after which a run starts nothing new until a renewal succeeds.
   static let overdueThreshold = Duration.seconds(15)
-  /// The time without a renewal after which dcosforge up to commit f3c29dd takes over a lease.
-  static let earliestTakeover = Duration.seconds(20)
   /// The time without a renewal after which a run stops itself.
   package static let holdLimit = Duration.seconds(60)
   /// The time without a renewal after which a lease may be taken over. It exceeds ``holdLimit``, so
@@ -261,10 +259,9 @@ package struct ClusterLease: Sendable {
       lease.renewed = clock.wallMilliseconds
       do throws(ForgeError) {
         exists = try await save(lease, exists: exists)
-        // If the previous lease renewal was `earliestTakeover` ago or more, another run may be
-        // taking the lease over. Only the next renewal can rule that out, so the current renewal is
-        // not recorded as successful.
-        if clock.now.since(previous) < Self.earliestTakeover {
+        // After so long a pause, another run may be taking the lease over. Only the next renewal can
+        // rule that out, so this one does not count.
+        if clock.now.since(previous) < Self.holdLimit {
           last.withLock { $0 = Renewal(at: start, exists: exists) }
         }
         previous = start

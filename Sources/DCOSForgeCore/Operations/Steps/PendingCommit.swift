@@ -28,14 +28,14 @@ package final class PendingCommit: Sendable {
   /// are recorded at once. Wiping only some could leave a minority that later runs mistake for the
   /// cluster's last copy, or an empty majority that outvotes the rest.
   func takeHold(of node: NodeName, _ context: StepContext) async throws(ForgeError) {
-    guard let commit, let wipe, wipe.generations[node] != nil, !nodes.contains(node),
+    guard let wipe, wipe.generations[node] != nil, !nodes.contains(node),
       let own = context.spec.node(node)
     else { return }
     let group = (own.role == .master ? context.spec.nodes(.master) : [own]).filter {
       wipe.generations[$0.name] != nil
     }
     try await context.machines.updateMetadata(of: group) { (metadata) throws(ForgeError) in
-      if let event = commit.event(for: metadata.node) { try metadata.apply(event) }
+      if let event = wipe.events[metadata.node] { try metadata.apply(event) }
     }
     try held.withLock { (held) throws(ForgeError) in
       guard !held.contains(node) else { return }
@@ -47,19 +47,19 @@ package final class PendingCommit: Sendable {
 
   /// Records in every VM's metadata that a snapshot restore has begun, or is abandoned.
   func recordRestore(_ context: StepContext) async throws(ForgeError) {
-    guard let commit else { return }
+    guard case .restore(let event)? = commit else { return }
     let writer = context.machines.writer
     let vms = context.blueprint.identity.owned(among: try await context.forge.hypervisors.domains())
     do throws(ForgeError) {
       for (record, old) in vms {
         var metadata = old
-        if let event = commit.event(for: metadata.node) { try metadata.apply(event) }
+        try metadata.apply(event)
         if metadata != old { try await writer.write(metadata, to: record) }
       }
     } catch {
       // No disk has changed yet, so each VM gets its old metadata back, with any earlier restore
       // that was pending in it.
-      guard case .restore = commit else { throw error }
+      guard case .restoreBegun = event else { throw error }
       for (record, old) in vms where (try? await writer.write(old, to: record)) == nil { break }
       throw error
     }

@@ -7,16 +7,7 @@ package struct ListeningSocket: Hashable, Sendable {
   package var address: String
   package var port: Int
   /// The owning program, or an empty string if `ss` did not report it.
-  package var program: String
-
-  package init(
-    transport: RequiredPort.Transport, address: String, port: Int, program: String = ""
-  ) {
-    self.transport = transport
-    self.address = address
-    self.port = port
-    self.program = program
-  }
+  package var program = ""
 
   package static func parse(_ output: String) -> [ListeningSocket] {
     ReportText.lines(output).compactMap { line in

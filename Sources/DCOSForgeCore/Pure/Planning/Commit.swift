@@ -6,17 +6,8 @@ import ForgeNodeProtocol
 /// run that is stopped earlier leaves no trace of it.
 package enum Commit: Hashable, Sendable {
   case wipe(WipeCommit)
-  /// A begun snapshot restore. No VM may start before it is reverted, unless this is abandoned.
-  case restore(snapshot: String)
-  case abandonRestore(snapshot: String)
-
-  package func event(for node: NodeName) -> VMLifecycle.Event? {
-    switch self {
-    case .wipe(let wipe): wipe.events[node]
-    case .restore(let snapshot): .restoreBegun(snapshot: snapshot)
-    case .abandonRestore(let snapshot): .restoreAbandoned(snapshot: snapshot)
-    }
-  }
+  /// The event for every VM. Once a restore has begun, no VM may start before it is reverted.
+  case restore(VMLifecycle.Event)
 }
 
 /// The decision to give nodes new VMs, the only way to get clean ones: DC/OS has no uninstaller.
@@ -29,7 +20,7 @@ package struct WipeCommit: Hashable, Sendable {
   package private(set) var generations: [NodeName: Int] = [:]
   /// The masters that have no data that the wipe could lose.
   package let mastersWithoutData: Set<NodeName>
-  fileprivate private(set) var events: [NodeName: VMLifecycle.Event] = [:]
+  package private(set) var events: [NodeName: VMLifecycle.Event] = [:]
 
   /// Creates the decision for a wipe, or returns nil if it is already recorded for all its nodes.
   package init?(

@@ -112,7 +112,11 @@ package struct Request: Hashable, Sendable {
     case .undoWipe(let nodes):
       let returning = Set(plan.steps.compactMap(\.id.node)).union(plan.restoredGenerations.keys)
       let start = Action.up(.machines(of: nodes.filter(returning.contains)))
-      return [self, Request(start, usesPreparedLayer: false)]
+      // Canceling a wipe may uncover a reimage, which has to be undone too.
+      let uncovered = vms.filter { $0.isReimageUndoable && $0.isPendingReplacement }.map(\.node)
+        .filter(returning.contains)
+      return [self] + (uncovered.isEmpty ? [] : [with(action: .undoWipe(uncovered))])
+        + [Request(start, usesPreparedLayer: false)]
     default: return [self]
     }
   }

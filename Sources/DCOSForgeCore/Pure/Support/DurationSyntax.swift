@@ -1,23 +1,10 @@
 extension Duration {
   /// Parses a duration such as `90s` or `1h30m`, with each unit at most once and the largest first.
   package init?(_ text: some StringProtocol) {
-    var seconds = 0
-    var digits = ""
-    var units: [(name: Character, seconds: Int)] = [("h", 3600), ("m", 60), ("s", 1)]
-    for character in text {
-      if character.isASCII && character.isNumber {
-        digits.append(character)
-        continue
-      }
-      guard let unit = units.firstIndex(where: { $0.name == character }), digits.utf8.count <= 7,
-        let number = Int(digits)
-      else { return nil }
-      seconds += number * units[unit].seconds
-      units.removeFirst(unit + 1)
-      digits = ""
-    }
-    guard digits.isEmpty, units.count < 3 else { return nil }
-    self = .seconds(seconds)
+    let form = /(?:([0-9]{1,7})h)?(?:([0-9]{1,7})m)?(?:([0-9]{1,7})s)?/
+    guard !text.isEmpty, let match = String(text).wholeMatch(of: form) else { return nil }
+    let numbers = [match.1, match.2, match.3].map { $0.flatMap { Int($0) } ?? 0 }
+    self = .seconds(numbers[0] * 3600 + numbers[1] * 60 + numbers[2])
   }
 
   /// The whole seconds in the syntax of the cluster file, such as `1h30m`, `10m` or `45s`.

@@ -35,31 +35,16 @@ package indirect enum JSONValue: Hashable, Sendable {
 }
 
 extension JSONValue: Codable {
-  private struct Name: CodingKey {
-    var stringValue: String
-    var intValue: Int? { nil }
-    init(stringValue: String) { self.stringValue = stringValue }
-    init?(intValue: Int) { nil }
-  }
-
   /// Decodes any JSON value, and sorts the members of each object by name.
   package init(from decoder: any Decoder) throws {
+    let single = try decoder.singleValueContainer()
     // Strings are tried first because they are the most common kind of value, and each failed
     // attempt throws an error.
-    if let text = try? decoder.singleValueContainer().decode(String.self) {
+    if let text = try? single.decode(String.self) {
       self = .string(text)
-      return
-    }
-    if let object = try? decoder.container(keyedBy: Name.self) {
-      let names = object.allKeys.sorted { $0.stringValue < $1.stringValue }
-      self = .object(
-        try names.map {
-          Member(name: $0.stringValue, value: try object.decode(JSONValue.self, forKey: $0))
-        })
-      return
-    }
-    let single = try decoder.singleValueContainer()
-    if single.decodeNil() {
+    } else if let object = try? single.decode([String: JSONValue].self) {
+      self = .object(object.sorted { $0.key < $1.key }.map(Member.init))
+    } else if single.decodeNil() {
       self = .null
     } else if let truth = try? single.decode(Bool.self) {
       self = .boolean(truth)
@@ -78,15 +63,10 @@ extension JSONValue: Codable {
     case .integer(let number): try number.encode(to: encoder)
     case .number(let number): try number.encode(to: encoder)
     case .boolean(let truth): try truth.encode(to: encoder)
-    case .null:
-      var container = encoder.singleValueContainer()
-      try container.encodeNil()
+    case .null: try Int?.none.encode(to: encoder)
     case .array(let items): try items.encode(to: encoder)
     case .object(let members):
-      var container = encoder.container(keyedBy: Name.self)
-      for member in members {
-        try container.encode(member.value, forKey: Name(stringValue: member.name))
-      }
+      try Dictionary(members.map { ($0.name, $0.value) }) { $1 }.encode(to: encoder)
     }
   }
 }

@@ -181,7 +181,7 @@ import Testing
     }
     #expect(error?.category == .locked)
     // The run must stop before another run could take over the lease.
-    #expect(cluster.state.now.sinceStart < ClusterLease.earliestTakeover)
+    #expect(cluster.state.now.sinceStart < ClusterLease.overdueThreshold + .seconds(5))
     #expect(cluster.state.leases.isEmpty)
   }
 }

@@ -35,17 +35,10 @@ struct HTML: Sendable, ExpressibleByStringLiteral {
 
   /// Escapes special characters, and replaces misleading ones such as bidirectional overrides.
   private static func escaped(_ text: String) -> String {
-    var escaped = ""
-    for character in TerminalText(text).content.unicodeScalars {
-      switch character {
-      case "&": escaped += "&amp;"
-      case "<": escaped += "&lt;"
-      case ">": escaped += "&gt;"
-      case "\"": escaped += "&quot;"
-      case "'": escaped += "&#39;"
-      default: escaped.unicodeScalars.append(character)
-      }
-    }
-    return escaped
+    TerminalText(text).content.unicodeScalars.map { entities[$0] ?? String($0) }.joined()
   }
+
+  private static let entities: [Unicode.Scalar: String] = [
+    "&": "&amp;", "<": "&lt;", ">": "&gt;", "\"": "&quot;", "'": "&#39;",
+  ]
 }

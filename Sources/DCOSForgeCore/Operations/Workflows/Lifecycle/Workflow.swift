@@ -54,8 +54,8 @@ package struct Workflow: Sendable {
     }
     var report = RunReport(plan: agreed)
     while let part = parts.first {
-      if part != prepared.workflow.request {
-        let isFirst = parts.startIndex == 0
+      let isFirst = parts.startIndex == 0
+      if !isFirst || part != request {
         if isFirst { await prepared.closeConnections() }
         prepared = try await Workflow(part, prepared.workflow.wanted, context: context)
           .prepare(reusing: isFirst ? prepared.observed : nil)

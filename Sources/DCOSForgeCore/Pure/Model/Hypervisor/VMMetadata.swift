@@ -21,18 +21,17 @@ package struct VMMetadata: Hashable, Sendable {
   package var flaw: String?
   /// Whether a cluster file manages the VM, so that a run without a cluster file must not touch it.
   package var isFromFile = false
-  /// The `id` in the VM's cluster file, which dcosforge 0.3.0 and earlier did not record.
+  /// The `id` in the VM's cluster file, if it is recorded.
   package var clusterID: String?
   /// The ID under which the Mesos leader last listed the agent. It is stored because Mesos's
   /// registry keeps no address for an unreachable agent.
   package var agentID: String?
   /// The name of the one system disk that this VM replaced, to which `wipe --undo` returns. The
-  /// name stays after the disk is erased. dcosforge 0.4.0 and earlier did not record it.
+  /// name stays after the disk is erased.
   package var replacedDisk: String?
-  /// The fingerprint and comment of each authorized SSH key. dcosforge up to 0.1.0 recorded none.
+  /// The fingerprint and comment of each authorized SSH key, if they are recorded.
   package var keyLabels: [String] = []
-  /// The fingerprints of keys that left `ssh.authorized_keys`, and of revoked user keys. dcosforge
-  /// up to 0.2.0 recorded none.
+  /// The fingerprints of keys that left `ssh.authorized_keys`, and of revoked user keys.
   package var revokedKeys: Set<String> = []
   /// The public lines of the state directories' user keys that the node accepts. It is empty for a
   /// cluster's only key, which ``MachinePart/userKey`` identifies.

@@ -3,11 +3,6 @@ package struct Workstation: Hashable, Sendable {
   package struct Route: Hashable, Sendable {
     package var interface: String
     package var network: IPv4Network
-
-    package init(interface: String, network: IPv4Network) {
-      self.interface = interface
-      self.network = network
-    }
   }
 
   package struct Interface: Hashable, Sendable {

@@ -8,20 +8,17 @@ package struct KeyBlob {
   private let fields: [ArraySlice<UInt8>]
 
   package init?(_ base64: String) {
-    guard var rest = Data(base64Encoded: base64).map({ [UInt8]($0)[...] }) else { return nil }
+    guard var reader = Data(base64Encoded: base64).map(WireReader.init) else { return nil }
     var fields: [ArraySlice<UInt8>] = []
-    while rest.count >= 4 {
-      let length = Int(rest.prefix(4).bigEndianNumber)
-      guard length <= rest.count - 4 else { return nil }
-      fields.append(rest.dropFirst(4).prefix(length))
-      rest = rest.dropFirst(4 + length)
+    while reader.remaining > 0 {
+      guard let field = reader.string() else { return nil }
+      fields.append(field)
     }
     let counts = [
       "ssh-ed25519": 2, "ssh-rsa": 3, "ssh-dss": 5, "ecdsa-": 3, "sk-ssh-": 3, "sk-ecdsa-": 4,
     ]
     let type = String(decoding: fields.first ?? [], as: UTF8.self)
-    guard rest.isEmpty,
-      counts.contains(where: { type.hasPrefix($0.key) && fields.count == $0.value })
+    guard counts.contains(where: { type.hasPrefix($0.key) && fields.count == $0.value })
     else { return nil }
     self.type = type
     self.fields = fields

@@ -16,11 +16,6 @@ package struct RetryPolicy: Hashable, Sendable {
   /// The policy for DC/OS's own setup, during which a node may be unresponsive for a long time.
   static let install = RetryPolicy(attempts: 10, firstDelay: .seconds(3))
 
-  private init(attempts: Int, firstDelay: Duration) {
-    self.attempts = attempts
-    self.firstDelay = firstDelay
-  }
-
   /// Returns the delay after an attempt, numbered from 1. A deterministic jitter factor between 0.5
   /// and 1 keeps nodes that failed together from retrying together.
   package func delay(after attempt: Int, of step: StepID, seed: UInt64) -> Duration {

@@ -33,8 +33,8 @@ package struct KeptDisk: Hashable, Sendable {
 
   var isOfGoneAgent: Bool { metadata?.has(.gone) == true }
 
-  /// Whether the disk's VM was replaced before it had joined the cluster. dcosforge 0.4.0 and
-  /// earlier recorded only that its installation was unfinished.
+  /// Whether the disk's VM was replaced before it had joined the cluster. A first VM that was
+  /// replaced before its installation had ended, and that Mesos never listed, counts too.
   var hasNeverServed: Bool {
     guard let metadata else { return false }
     return metadata.hasNeverJoined

@@ -35,7 +35,7 @@ struct SnapshotPlanner {
       case .restore:
         var plan = plan(
           restoringSnapshot: try catalog.restorableSnapshot(name, blueprint.wanted.keys).id)
-        plan.commit = .restore(snapshot: name)
+        plan.commit = .restore(.restoreBegun(snapshot: name))
         return plan
       case .delete: return try plan(deleting: name, from: catalog)
       case .discard(let id): return plan(deletingSnapshot: id, labeled: name)
@@ -69,7 +69,7 @@ struct SnapshotPlanner {
     if waiting.isEmpty { return plan(deletingSnapshot: try catalog.find(name).id, labeled: name) }
     // The snapshot may no longer exist, because someone may have deleted it with virsh.
     var plan = plan(deletingSnapshot: (try? catalog.find(name))?.id ?? name, labeled: name)
-    plan.commit = .abandonRestore(snapshot: name)
+    plan.commit = .restore(.restoreAbandoned(snapshot: name))
     plan.steps[0].losses.append(
       Loss(.erase, .data, of: nil, "persistent volumes that the reverted masters do not know"))
     plan.warnings = [

@@ -14,13 +14,6 @@ package struct UnitState: Hashable, Sendable {
   /// Whether the unit has `Restart=always`. It is reported only for a service that is not active.
   package var restartsAlways = false
 
-  package init(load: String, active: String, sub: String, mainStatus: Int? = nil) {
-    self.load = load
-    self.active = active
-    self.sub = sub
-    self.mainStatus = mainStatus
-  }
-
   package static func parse(_ output: String) -> [String: UnitState] {
     var states: [String: UnitState] = [:]
     var values: [Substring: String] = [:]

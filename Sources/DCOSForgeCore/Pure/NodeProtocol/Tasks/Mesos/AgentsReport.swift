@@ -41,14 +41,6 @@ package struct AgentsReport: Hashable, Sendable {
     /// The time of the last registration, in seconds since 1970.
     var registrationTime: Double?
 
-    package init(hostname: String, id: String, isActive: Bool, cpus: Double, memory: Double) {
-      self.hostname = hostname
-      self.id = id
-      self.isActive = isActive
-      self.cpus = cpus
-      self.memory = memory
-    }
-
     /// Returns whether this entry was registered by the given agent process, rather than by an
     /// earlier process with the same ID. Mesos has no field for this: a deactivated agent is
     /// inactive even while connected, and the agent's `slave/registered` metric only means that it

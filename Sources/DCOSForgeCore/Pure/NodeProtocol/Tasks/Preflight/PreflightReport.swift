@@ -73,11 +73,6 @@ package struct PreflightReport: Hashable, Sendable {
     /// The problem: `leftover` for files of an earlier installation, `noexec` for a mount that
     /// forbids execution, or `network-manager` for NetworkManager's unit file.
     package var fault: String
-
-    package init(path: String, fault: String) {
-      self.path = path
-      self.fault = fault
-    }
   }
 
   private static let installation = "installation"

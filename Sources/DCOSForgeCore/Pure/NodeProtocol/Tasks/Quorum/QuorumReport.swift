@@ -104,13 +104,6 @@ package enum ExhibitorResponse: Hashable, Sendable {
     package var description: String
     /// Whether the server leads the ensemble or is standalone.
     package var isLeader: Bool
-
-    package init(hostname: String, code: Int, description: String, isLeader: Bool) {
-      self.hostname = hostname
-      self.code = code
-      self.description = description
-      self.isLeader = isLeader
-    }
   }
 
   /// The listed servers, sorted by host name.

@@ -1,33 +1,22 @@
-import ForgeSupport
-
 /// A reader of the SSH data types of RFC 4251 section 5, which returns nil past the end.
 package struct WireReader {
-  private let bytes: ArraySlice<UInt8>
-  private var position: Int
+  private var rest: ArraySlice<UInt8>
 
-  package init(_ bytes: ArraySlice<UInt8>) {
-    self.bytes = bytes
-    self.position = bytes.startIndex
-  }
+  package init(_ bytes: some Sequence<UInt8>) { rest = Array(bytes)[...] }
 
-  init(_ bytes: [UInt8]) { self.init(bytes[...]) }
-
-  var remaining: Int { bytes.endIndex - position }
+  package var remaining: Int { rest.count }
 
   package mutating func take(_ count: Int) -> ArraySlice<UInt8>? {
     guard count >= 0, count <= remaining else { return nil }
-    defer { position += count }
-    return bytes[position..<position + count]
+    defer { rest = rest.dropFirst(count) }
+    return rest.prefix(count)
   }
 
   package mutating func uint32() -> UInt32? { take(4).map { UInt32($0.bigEndianNumber) } }
 
-  mutating func string() -> ArraySlice<UInt8>? {
-    guard let count = uint32() else { return nil }
-    return take(Int(count))
-  }
+  package mutating func string() -> ArraySlice<UInt8>? { uint32().flatMap { take(Int($0)) } }
 
-  mutating func text() -> String? {
+  package mutating func text() -> String? {
     string().map { String(decoding: $0, as: UTF8.self) }
   }
 
