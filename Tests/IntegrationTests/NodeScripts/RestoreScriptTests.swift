@@ -298,7 +298,7 @@ import Testing
     #expect(stores == [nil, "CREATE old;", #"{"key":"old"}"#])
     let restored = try zooKeeperFiles()
     for name in ["snapshot.200000012", "log.200000001", "log.200000014"] {
-      #expect(try restored[name] == #require(original[name]))
+      #expect(original[name] != nil && restored[name] == original[name])
     }
   }
 
