@@ -70,7 +70,8 @@ import Testing
     let plain = xml.replacing(/(<\/?)dcosforge:/) { $0.1 }.replacing(
       /\ xmlns:\w+="[^"]*"/, with: "")
     let written = DomainXML.metadataXML(try InterruptedRun.metadata(in: xml))
-    #expect(try XMLTree(written) == #require(XMLTree(plain)), "\(xml)")
+    let expected = try #require(XMLTree(plain))
+    #expect(XMLTree(written) == expected, "\(xml)")
   }
 
   private func expectFinished(_ cluster: InterruptedCluster) throws {

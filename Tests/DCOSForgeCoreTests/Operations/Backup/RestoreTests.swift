@@ -1,11 +1,11 @@
 import ForgeDCOS
-import ForgeNodeProtocol
 import ForgeSupport
 import Testing
 
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeTestBasics
