@@ -56,14 +56,13 @@ struct SnapshotOptions: ParsableArguments {
     in session: Session, as output: OutputFormat,
     _ body: @escaping @Sendable (Snapshots, TerminalDelegate) async throws -> Void
   ) async throws {
-    let limit = timeout.duration
     let health = try await session.locked(.snapshot, lock) { session in
       let delegate = try session.quietDelegate(confirmation, output)
-      let snapshots = Snapshots(session.spec, keys: session.keys, context: delegate.view.context)
+      var snapshots = Snapshots(session.spec, keys: session.keys, context: delegate.view.context)
+      snapshots.timeout = timeout.duration
+      snapshots.seen = { Console.standard.printNote(TerminalText("waiting: \($0)")) }
       try await body(snapshots, delegate)
-      return try await snapshots.awaitHealth(within: limit) {
-        Console.standard.printNote(TerminalText("waiting: \($0)"))
-      }
+      return try await snapshots.awaitHealth()
     }
     switch output {
     case .text: Console.standard.printResult("\(session.spec.name): healthy")

@@ -37,6 +37,14 @@ import Testing
     try bench.spec.nodes.map { try bench.metadata($0.name.description).generation }
   }
 
+  @Test func snapshotCreateWaitsForANodeThatBootsLongerThanTheBootLimit() throws {
+    var bench = try Bench.installed()
+    bench.spec.limits.boot = .seconds(120)
+    bench.cluster.plant(.slowBoot(Samples.name("lxb001"), by: .seconds(240)))
+    try on(bench) { try await $0.create("one") }
+    #expect(try isHealthy(bench))
+  }
+
   @Test func snapshotCreateShutsDownAgentsThenMastersAndRestartsAHealthyCluster() throws {
     let bench = try Bench.installed()
     let seen = Locked<[String]>([])

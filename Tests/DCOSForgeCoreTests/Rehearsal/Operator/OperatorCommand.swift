@@ -100,10 +100,10 @@ struct OperatorCommand: Sendable {
       try await destroy.run(delegate: delegate)
     case ("snapshot", "create"):
       try await snapshots.create(words[2], delegate: delegate)
-      _ = try await snapshots.awaitHealth(within: .seconds(1200))
+      try await snapshots.awaitHealth()
     case ("snapshot", "restore"):
       try await snapshots.restore(words[2], delegate: delegate)
-      _ = try await snapshots.awaitHealth(within: .seconds(1200))
+      try await snapshots.awaitHealth()
     case ("snapshot", "delete"): try await snapshots.delete(words[2], delegate: delegate)
     case ("plan", _), ("logs", _), ("events", _), ("disks", nil), ("wait", _),
       ("snapshot", "list"), ("status", _), ("repair", nil):

@@ -195,7 +195,7 @@ struct RandomTeam {
       let context = try Self.context(wanted.spec, directory, cluster, identity: identity)
       let snapshots = Snapshots(wanted.spec, keys: wanted.keys, context: context)
       try await body(snapshots)
-      _ = try await snapshots.awaitHealth(within: .seconds(1200))
+      try await snapshots.awaitHealth()
     }
     try judge()
   }

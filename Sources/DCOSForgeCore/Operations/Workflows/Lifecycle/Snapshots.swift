@@ -9,6 +9,9 @@ import ForgePorts
 package struct Snapshots: Sendable {
   private let wanted: WantedCluster
   private let context: ForgeContext
+  /// The longest wait for the cluster's health, and the receiver of what it is waiting for.
+  package var timeout = Duration.seconds(1200)
+  package var seen: @Sendable (String) -> Void = { _ in }
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
     wanted = WantedCluster(spec: spec, keys: keys)
@@ -67,17 +70,14 @@ package struct Snapshots: Sendable {
       note: "they accept the snapshot's keys until the next \(dcosforge: "up")")
   }
 
-  package func awaitHealth(
-    within limit: Duration, seen: @escaping @Sendable (String) -> Void = { _ in }
-  )
-    async throws(ForgeError) -> ClusterHealth
-  {
+  @discardableResult
+  package func awaitHealth() async throws(ForgeError) -> ClusterHealth {
     var keys = wanted.keys
     // A restore that was resumed has given the nodes their host keys back by now.
     keys.missing = [:]
     var wait = Wait(wanted.spec, keys: keys, context: context)
     wait.holdsLock = true
-    return try await wait.until(.healthy, within: limit, seen: seen)
+    return try await wait.until(.healthy, within: timeout, seen: seen)
   }
 
   /// Deletes the snapshot, and abandons an unfinished restore of it.
@@ -88,10 +88,15 @@ package struct Snapshots: Sendable {
   private func updateKeys(_ name: String, to wanted: WantedCluster, _ delegate: some RunDelegate)
     async throws
   {
-    let request = Request(.snapshot(.updateKeys, name: name))
-    let prepared = try await Workflow(request, wanted, context: context).prepare()
-    guard !prepared.plan.steps.isEmpty else { return }
-    try await PlanRunner(context, delegate).run(prepared).check()
+    let workflow = Workflow(Request(.snapshot(.updateKeys, name: name)), wanted, context: context)
+    for isLast in [false, true] {
+      let prepared = try await workflow.prepare()
+      guard !prepared.plan.steps.isEmpty else { return }
+      let report = try await PlanRunner(context, delegate).run(prepared)
+      guard report.status == .timeout, !isLast else { return try report.check() }
+      // A node that exceeds `limits.boot` still has the command's own timeout.
+      try await awaitHealth()
+    }
   }
 
   private func prepare(_ phase: Request.SnapshotPhase, _ name: String) async throws(ForgeError)
