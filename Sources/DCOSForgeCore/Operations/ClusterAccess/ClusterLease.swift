@@ -259,9 +259,9 @@ package struct ClusterLease: Sendable {
       lease.renewed = clock.wallMilliseconds
       do throws(ForgeError) {
         exists = try await save(lease, exists: exists)
-        // After so long a pause, another run may be taking the lease over. Only the next renewal can
-        // rule that out, so this one does not count.
-        if clock.now.since(previous) < Self.holdLimit {
+        // An overdue renewal may have raced with a takeover by another run. Only the next renewal
+        // can rule that out, so this one does not count.
+        if clock.now.since(previous) < Self.overdueThreshold {
           last.withLock { $0 = Renewal(at: start, exists: exists) }
         }
         previous = start

@@ -54,7 +54,7 @@ package final class PendingCommit: Sendable {
       for (record, old) in vms {
         var metadata = old
         try metadata.apply(event)
-        if metadata != old { try await writer.write(metadata, to: record) }
+        try await writer.write(metadata, to: record)
       }
     } catch {
       // No disk has changed yet, so each VM gets its old metadata back, with any earlier restore

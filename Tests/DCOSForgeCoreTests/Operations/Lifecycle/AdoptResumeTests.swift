@@ -58,8 +58,9 @@ import Testing
       }
       try expectAdoptionCompletes(bench, stateDirectory, "kill at change \(points)")
     }
-    // `adopt` makes two changes on each of the five nodes.
-    #expect(killed == 10)
+    // On each of the five nodes, `adopt` adds a key, replaces the pool's copy of the metadata in two
+    // changes, and writes the domain's.
+    #expect(killed == 20)
   }
 
   @Test func adoptKilledAtAnyProgressEventIsFinishedByTheNextAdopt() throws {
@@ -95,7 +96,7 @@ import Testing
     let before = reference.cluster.state.hypervisorCalls
     try reference.adopt(first, as: reference.operatorKey)
     let calls = reference.cluster.state.hypervisorCalls - before
-    #expect(calls == 12)
+    #expect(calls == 32)
     for call in TestSize.sample(1...calls) {
       let (bench, stateDirectory) = try lost(322)
       let number = bench.cluster.state.hypervisorCalls + call
