@@ -39,8 +39,7 @@ import Testing
 
   @Test func snapshotCreateWaitsForANodeThatBootsLongerThanTheBootLimit() throws {
     var bench = try Bench.installed()
-    bench.spec.limits.boot = .seconds(120)
-    bench.cluster.plant(.slowBoot(Samples.name("lxb001"), by: .seconds(240)))
+    bench.spec.limits.boot = SimulationTimings().boot.lowerBound - .seconds(5)
     try on(bench) { try await $0.create("one") }
     #expect(try isHealthy(bench))
   }
