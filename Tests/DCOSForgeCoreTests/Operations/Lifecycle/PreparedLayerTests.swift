@@ -115,6 +115,14 @@ import Testing
     }
   }
 
+  /// The layer keeps the keys of its builder, so it must not outlive the revocation of one.
+  @Test func layerThatAcceptsAnotherOperatorIsNotUsedWithoutThatOperator() {
+    var wanted = Samples.wanted()
+    let alone = Blueprint(wanted).layer(wanted.spec.nodes[4])
+    wanted.otherUserKeys = [Samples.publicLine(200)]
+    #expect(Blueprint(wanted).layer(wanted.spec.nodes[4]) != alone)
+  }
+
   @Test func upBuildsNoPreparedLayerWhenTheDCOSInstallerIsSmall() {
     let planner = Planner(Samples.wanted(), observed: Samples.empty)
     #expect(!planner.plan().steps.contains { $0.id.kind == .preparedLayer })
