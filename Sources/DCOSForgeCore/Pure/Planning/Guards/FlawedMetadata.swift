@@ -15,7 +15,7 @@ extension ObservedCluster {
         ["vol-delete", "--pool", identity.poolName, copy], uri: uri(disk.id.hypervisor))
       return .flawedMetadata(
         of: disk.node, "volume \(copy): \(flaw)",
-        .external(.removeCopy, "delete that description, which keeps the disks", command: delete))
+        .external(.removeCopy, "discard that description; the disks stay", command: delete))
     }
     return nil
   }
@@ -33,9 +33,11 @@ extension DomainRecord {
     ]
     let command: AdvisedCommand =
       state.isOn ? .virsh([edit, "--config"], [edit, "--live"], uri: uri) : .virsh(edit, uri: uri)
+    let purpose =
+      "correct that attribute" + (state.isOn ? " in both of the domain's definitions" : "")
     return .flawedMetadata(
       of: metadata.node, "\(location): \(flaw)",
-      .external(.configureHost, "correct that attribute", command: command))
+      .external(.configureHost, purpose, command: command))
   }
 }
 

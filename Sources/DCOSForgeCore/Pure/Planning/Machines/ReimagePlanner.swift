@@ -19,7 +19,8 @@ struct ReimagePlanner {
     let listed = try? nodeState.systemVolumes?.get()
     // A checkpoint that can be read is saved, even again. Otherwise, only `--force` gives it up.
     let savesCheckpoint =
-      !vm.metadata.isCheckpointFinal && (listed != nil || !vm.metadata.isPastCheckpoint && !isForced)
+      !vm.metadata.isCheckpointFinal
+      && (listed != nil || !vm.metadata.isPastCheckpoint && !isForced)
     let mounts = vm.metadata.dataDisks.map(\.mount).joined(separator: ", ")
     var reimage = step(
       .reimage(name, savesCheckpoint: savesCheckpoint, isForced: isForced),
