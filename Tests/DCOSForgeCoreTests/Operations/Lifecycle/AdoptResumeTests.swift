@@ -58,8 +58,8 @@ import Testing
       }
       try expectAdoptionCompletes(bench, stateDirectory, "kill at change \(points)")
     }
-    // On each of the five nodes, `adopt` adds a key, replaces the pool's copy of the metadata in two
-    // changes, and writes the domain's.
+    // On each of the five nodes, `adopt` adds a key, replaces the pool's copy of the metadata in
+    // two changes, and writes the domain's.
     #expect(killed == 20)
   }
 

@@ -16,8 +16,8 @@ import Testing
 
 /// Tests of which guards refuse which requests, each in the situation that it protects against.
 @Suite(.limited(.cpu)) struct GuardTableTests {
-  /// Returns the guards that must be able to refuse `action`, besides `metadata`, which refuses all.
-  /// The switch is exhaustive, so a new kind of request does not compile until it is listed here.
+  /// Returns the guards that must be able to refuse `action`, besides `metadata`, which refuses
+  /// all. The switch is exhaustive, so a new kind of request does not compile until it is listed.
   private func guards(of action: Request.Action) -> Set<Guard> {
     switch action {
     case .up: [.keys, .lastCopy, .masterQuorum, .agentQuorum]
