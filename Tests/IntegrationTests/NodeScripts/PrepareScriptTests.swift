@@ -133,6 +133,10 @@ import Testing
     _ = try sandbox.takeCalls()
     let docker = try #require(try await PrepareFixtures.prepare(sandbox)["docker"])
     #expect(docker.state == .failed && docker.detail.contains("DC/OS is installed"))
+    let error = try #require(PrepareReport(items: [docker]).failure(on: PrepareFixtures.node))
+    #expect(error.summary == "Docker's version differs from the cluster file's")
+    #expect(error.observed.contains("19.03.5") && error.observed.contains("docker-ce-cli-18.09.9"))
+    #expect(error.advice.contains("--disableexcludes") && !error.advice.contains("proxy"))
     #expect(try sandbox.takeCalls().filter { $0.hasPrefix("yum") } == [])
   }
 

@@ -289,6 +289,10 @@ enum NodeStubs {
         *.ce) ;;
         *:* | 17.* | 18.0[36].*) echo "No package $word available."; continue ;;
       esac
+      if [[ $name == docker-ce* && $* != *--disableexcludes=main* ]] &&
+        grep -qs '^exclude=.*docker-ce' /etc/yum.conf; then
+        echo "No package $word available."; continue
+      fi
       old=$(cat /var/stub/rpm/$name 2>/dev/null)
       if [ $command = install ] && [ -n "$old" ] &&
         [ "$(printf '%s\\n' "$old" "$version" | sort -V | tail -n 1)" = "$old" ]; then

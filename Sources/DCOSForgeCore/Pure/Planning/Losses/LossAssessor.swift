@@ -41,6 +41,11 @@ struct LossAssessor {
       let isReimaged = metadata.isReimaging || request.reimaging.contains(node)
       return interruptionIfInUse("the Mesos agent" + (isReimaged ? "" : "; tasks keep running"))
     case .prerequisites:
+      if case .facts(let facts)? = observed.nodes[node],
+        facts.prerequisites.filter(\.needsFix).map(\.item) == [Prerequisites.dockerLock]
+      {
+        return []
+      }
       return interruptionIfInUse("Docker and its containers, if its settings change")
     case .preScripts, .postScripts:
       return interruptionIfInUse("whatever the operator's scripts restart")

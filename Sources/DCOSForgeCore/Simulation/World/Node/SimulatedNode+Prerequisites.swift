@@ -9,6 +9,7 @@ extension SimulatedNode {
     "selinux", "firewalld", "repositories", "package:unzip", "package:ipset", "package:bind-utils",
     "package:yum-utils", "docker", "module:overlay", "docker:settings", "docker:service",
     "sysctl:bridge-nf-call-iptables", "group:nogroup", "group:docker", "locale", "port:53",
+    Prerequisites.dockerLock,
   ]
 
   func isSatisfied(_ item: String) -> Bool {

@@ -194,7 +194,7 @@ extension SimulatedWorld {
         taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .missing))
       } else if item == "proxy" {
         taskSchedule.steps.append(.work(.seconds(1), .setSite(preparation.site)))
-      } else {
+      } else if item != Prerequisites.dockerLock || node.isSatisfied("docker") {
         taskSchedule.steps.append(.work(drawn(timings.prerequisite, disk), .satisfy(item)))
       }
     }
@@ -349,8 +349,11 @@ extension SimulatedWorld {
           detail: "yum failed: Cannot retrieve repository metadata", cause: "yum"))
       return
     }
-    machines[node.disk]?.satisfied.insert(item)
-    taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .fixed))
+    // The lock takes no time beside the installation of Docker, so both are one change.
+    for item in item == "docker" ? [item, Prerequisites.dockerLock] : [item] {
+      machines[node.disk]?.satisfied.insert(item)
+      taskSchedule.reports.append(PrerequisiteRecord(item: item, state: .fixed))
+    }
     change(.changed(node.name, item))
   }
 

@@ -42,7 +42,8 @@ items() {
   for each in "${packages[@]}"; do
     "$1" "package:${each%%:*}" check_package fix_packages "$each"
   done
-  "$1" docker check_docker fix_packages
+  "$1" docker check_docker fix_docker
+  "$1" docker:lock check_docker_lock fix_docker_lock
   "$1" module:overlay check_overlay fix_overlay
   "$1" docker:settings check_docker_settings fix_docker_settings
   "$1" docker:service check_docker_service fix_docker_service

@@ -179,10 +179,24 @@ fix_packages() {
   problem=$transaction_problem cause=$transaction_cause
 }
 
-# plan_transaction: sets wanted to the packages to install, older to those to downgrade.
+# docker_is_in_use: whether the node has both Docker and DC/OS, whose tasks a change would kill.
+docker_is_in_use() {
+  { [[ -n ${rpm_version[${docker_packages[0]}]-} ]] || have docker; } && ! untouched_by_dcos
+}
+
+fix_docker() {
+  if docker_is_in_use; then
+    problem="the cluster file wants ${docker_packages[*]/%/-$docker_version}; $problem" cause=in-use
+  else
+    fix_packages
+  fi
+}
+
+# plan_transaction: sets wanted to the packages to install, older to those to downgrade, and unlock
+# to the options that yum needs for them.
 plan_transaction() {
   local each
-  wanted=() older=()
+  wanted=() older=() unlock=()
   for each in "${packages[@]}"; do
     check_package "$each" && continue
     wanted+=("${each%%:*}")
@@ -196,11 +210,10 @@ plan_transaction() {
 # plan_docker: adds the pinned Docker to the plan, unless DC/OS is using the installed one.
 plan_docker() {
   local name present newest
+  ! docker_is_in_use || return 0
+  # This also lifts the operator's own exclusions, so it is done only where Docker needs it.
+  ! has_lock || unlock=(--disableexcludes=main)
   present=${rpm_version[${docker_packages[0]}]-}
-  if [[ -n $present ]] && ! untouched_by_dcos; then
-    transaction_problem=$problem
-    return
-  fi
   newest=$(printf '%s\n' "${present%-*}" "$docker_version" | sort -V | tail -n 1)
   for name in "${docker_packages[@]}"; do
     if [[ -n $present && $newest != "$docker_version" ]]; then
@@ -216,10 +229,10 @@ transaction() {
   plan_transaction
   ((${#wanted[@]} + ${#older[@]} > 0)) || return 0
   transaction_problem='' transaction_cause=''
-  if ((${#older[@]} > 0)) && ! run_yum downgrade "${older[@]}"; then
+  if ((${#older[@]} > 0)) && ! run_yum ${unlock[@]+"${unlock[@]}"} downgrade "${older[@]}"; then
     transaction_problem="yum failed: $REPLY" transaction_cause=yum
   fi
-  if ((${#wanted[@]} > 0)) && ! run_yum install "${wanted[@]}"; then
+  if ((${#wanted[@]} > 0)) && ! run_yum ${unlock[@]+"${unlock[@]}"} install "${wanted[@]}"; then
     transaction_problem="yum failed: $REPLY" transaction_cause=yum
   fi
   survey

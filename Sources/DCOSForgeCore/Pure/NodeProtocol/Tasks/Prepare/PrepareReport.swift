@@ -29,6 +29,19 @@ package struct PrepareReport: Hashable, Sendable {
         disposition: .final,
         code: .leftovers)
     }
+    if first.cause == "in-use" {
+      return ForgeError(
+        .step, "Docker's version differs from the cluster file's", on: node.description,
+        observed: first.detail,
+        next: [
+          .edit("if every node has this version, set it under `packages.docker`"),
+          .external(
+            .fixNode,
+            "run `yum --disableexcludes=main downgrade` or `install` with the wanted packages on "
+              + "the node, which stops its containers"),
+          .wipe("\(node)"),
+        ], disposition: .afterFix)
+    }
     let names = bad.map(\.item).joined(separator: ", ")
     let output = bad.first { $0.cause == "yum" }?.detail ?? ""
     return ForgeError(

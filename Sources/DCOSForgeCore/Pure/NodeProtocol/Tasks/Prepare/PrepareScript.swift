@@ -8,7 +8,7 @@ extension NodeScript {
         PackageResources.dcos_sh, PackageResources.docker_sh, PackageResources.survey_sh,
         PackageResources.packages_sh, PackageResources.site_sh, PackageResources.checks_sh,
         PackageResources.proxy_sh, PackageResources.fixes_sh, PackageResources.yum_sh,
-        PackageResources.prepare_sh,
+        PackageResources.docker_lock_sh, PackageResources.prepare_sh,
       ])
   }
 }

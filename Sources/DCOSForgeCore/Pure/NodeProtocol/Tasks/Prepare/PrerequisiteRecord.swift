@@ -18,7 +18,8 @@ package struct PrerequisiteRecord: Hashable, Codable, Sendable {
   /// The observed value, or the end of the failed command's output.
   package var detail: String
 
-  /// The word `yum` if a yum transaction failed, in which case a mirror may be at fault.
+  /// The word `yum` if a yum transaction failed, in which case a mirror may be at fault, or
+  /// `in-use` if DC/OS uses a Docker of another version.
   package var cause: String?
 
   package var needsFix: Bool { state == .missing || state == .failed }

@@ -10,6 +10,9 @@ package enum Prerequisites {
     var command: String
   }
 
+  /// The item that keeps yum from replacing Docker. Its fix only edits yum's settings.
+  package static let dockerLock = "docker:lock"
+
   static func packages(for preparation: Preparation) -> [Package] {
     var packages = [("tar", "tar"), ("xz", "xz"), ("curl", "curl"), ("ipset", "ipset")]
     if preparation.role != .bootstrap {
@@ -38,7 +41,8 @@ package enum Prerequisites {
     var items = isMember ? ["leftovers", "cgroups"] : []
     items += ["selinux", "firewalld", "firewall", "certificates", "proxy", "repositories"]
     items += packages(for: preparation).map { "package:\($0.name)" }
-    items += ["docker", "module:overlay", "docker:settings", "docker:service", "disk", "xfs"]
+    items += ["docker", dockerLock, "module:overlay", "docker:settings", "docker:service"]
+    items += ["disk", "xfs"]
     guard isMember else { return items }
     items += ["certificates:mesos", "sysctl:bridge-nf-call-iptables"]
     items += groups(for: preparation).map { "group:\($0)" }
