@@ -60,18 +60,18 @@ import Testing
       result(["summary": summary(services: text), "master": proof]), on: node)
   }
 
-  @Test func nodeTableMatchesTheFormatOfTheDCOSCLI() throws {
+  @Test func nodeTableHasTheNodesNamesBeforeTheColumnsOfTheDCOSCLI() throws {
     let listing = try nodes(summary())
     let lines: [String] = [
-      "HOSTNAME       IP         ID                                       "
+      "NODE    HOSTNAME       IP         ID                                       "
         + "TYPE             REGION  ZONE",
-      "10.1.1.13      10.1.1.13  9928caa0-c66b-4fc6-8df6-6509034c7299-S0  "
+      "lxb001  10.1.1.13      10.1.1.13  9928caa0-c66b-4fc6-8df6-6509034c7299-S0  "
         + "agent            None    None",
-      "master.mesos.  10.1.1.49  N/A                                      "
+      "lxzk01  master.mesos.  10.1.1.49  N/A                                      "
         + "master           N/A     N/A",
-      "master.mesos.  10.1.1.50  N/A                                      "
+      "lxzk02  master.mesos.  10.1.1.50  N/A                                      "
         + "master           N/A     N/A",
-      "master.mesos.  10.1.1.51  13c1ba1f                                 "
+      "lxzk03  master.mesos.  10.1.1.51  13c1ba1f                                 "
         + "master (leader)  None    None",
     ]
     #expect(NodeListingText(spec, listing).lines == lines)
@@ -97,6 +97,7 @@ import Testing
           + #"{"id":"S3","hostname":"10.1.1.14","pid":"slave(1)@10.1.1.14:5051","active":true}"#),
       master: #"{"get_master":{"master_info":{"id":"M",\#(place)}}}"#)
     #expect(listing.members.map(\.ip).prefix(3) == ["10.1.1.14", "10.1.1.14", "10.1.1.100"])
+    #expect(NodeListingText(spec, listing).lines[3].hasPrefix("-       10.1.1.100 "))
     #expect(listing.members[2].kind == .publicAgent && listing.members[2].region == "eu")
     #expect(listing.members.last?.kind == .leader && listing.members.last?.zone == "eu-1")
     #expect(listing.missingAgents(of: spec).map(\.name.description) == ["lxb001", "lxb003"])

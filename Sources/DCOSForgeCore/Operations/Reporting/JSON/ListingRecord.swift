@@ -32,7 +32,7 @@ package struct NodeListingRecord: Encodable, Sendable {
   package init(_ spec: ClusterSpec, _ listing: NodesReport) {
     cluster = spec.name
     leader = listing.leader
-    let names = Dictionary(spec.nodes.map { ($0.address.description, $0.name) }) { one, _ in one }
+    let names = NodeNames(spec)
     nodes = listing.members.map { member in
       Member(
         hostname: member.hostname, ip: member.ip, id: member.id, type: member.kind.rawValue,

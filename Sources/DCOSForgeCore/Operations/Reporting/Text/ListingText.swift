@@ -2,7 +2,7 @@ package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// The cluster's masters and agents, in the same table as `dcos node`.
+/// The cluster's masters and agents: their names, and the table of `dcos node`.
 package struct NodeListingText: Sendable {
   private let spec: ClusterSpec
   private let listing: NodesReport
@@ -13,15 +13,16 @@ package struct NodeListingText: Sendable {
   }
 
   package var lines: [String] {
-    var table = Table(header: ["HOSTNAME", "IP", "ID", "TYPE", "REGION", "ZONE"])
+    let names = NodeNames(spec)
+    var table = Table(header: ["NODE", "HOSTNAME", "IP", "ID", "TYPE", "REGION", "ZONE"])
     for member in listing.members {
       // As in the output of `dcos`, "N/A" marks a value that was not queried, and "None" marks one
       // that is not set.
       let unset = member.kind == .master ? "N/A" : "None"
       table.add(
         [
-          member.hostname, member.ip, member.id ?? "N/A", member.kind.rawValue,
-          member.region ?? unset, member.zone ?? unset,
+          names[member.ip]?.description ?? "-", member.hostname, member.ip, member.id ?? "N/A",
+          member.kind.rawValue, member.region ?? unset, member.zone ?? unset,
         ].map(\.printable))
     }
     return table.lines
