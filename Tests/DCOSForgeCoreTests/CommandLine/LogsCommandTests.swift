@@ -13,6 +13,12 @@ import Testing
     (["--since", "10 parsecs"], "not a valid time"),
     (["lxzk09"], "not in the cluster file"), (["-n", "0"], "-n must be at least 1"),
     (["--bundle", "x.tar.gz", "-f"], "cannot be combined with other options"),
+    (["--app", "web", "--bundle", "x.tar.gz"], "cannot be combined with other options"),
+    (["--app", "web", "-f"], "--app cannot be combined"),
+    (["--app", "web", "--boot"], "--app cannot be combined"),
+    (["--app", "web", "--since", "1m"], "--app cannot be combined"),
+    (["--app", "web", "--component", "docker"], "--app cannot be combined"),
+    (["--app", "web", "--role", "master"], "no selected node is an agent"),
     (["lxb001", "--component", "exhibitor"], "no selected node has that component"),
   ]) func logsRejectsInvalidArgumentsBeforeContactingNodes(_ words: [String], _ text: String)
     async throws

@@ -117,6 +117,7 @@ import Testing
       .readHealth(
         HealthRequest(role: .master, address: master.address)),
       .readLogs(LogRequest(units: ["docker.service", "dcos-exhibitor.service"])),
+      .readTaskOutput(Samples.taskOutputRequest()),
       .collectEvidence(
         EvidenceRequest(role: .master, version: Cluster.version, address: master.address)),
     ]
@@ -253,6 +254,10 @@ import Testing
       }
     case .readHealth: return try shown(HealthReport(result, on: name))
     case .readLogs(let request): return try shown(result.standardOutput, request, node)
+    case .readTaskOutput(let request):
+      let outputs = try TaskOutput.all(of: request, in: result, on: name)
+      let text = TaskOutputText(outputs, style: TextStyle(isColoured: true))
+      return outputs.flatMap { text.lines($0).map(\.content) }
     case .collectEvidence:
       return clean(EvidenceReport(result.standardOutput).parts.compactMap(\.fault))
     case .trial: return clean([try TrialReport(result, on: name).reason])

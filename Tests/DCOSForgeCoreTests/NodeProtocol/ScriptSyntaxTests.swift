@@ -68,6 +68,7 @@ import Testing
       ("drain", .callMesos(.drain(agent: "a-S1"), at: Samples.address("10.1.1.49"))),
       ("release", .releaseInstances([], at: Samples.address("10.1.1.49"))),
       ("logs", .readLogs(LogRequest(units: ["docker.service"], container: "it's", lines: 9))),
+      ("task-output", .readTaskOutput(Samples.taskOutputRequest(sandbox: "/it's"))),
     ]
     tasks += maintenance
     let trial = TrialRequest(.delete(["it's"]), run: "up-1", at: Samples.address("10.1.1.49"))

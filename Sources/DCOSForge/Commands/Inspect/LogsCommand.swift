@@ -11,7 +11,7 @@ import Glibc
 struct LogsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "logs",
-    abstract: "Show merged logs from nodes, or collect an evidence bundle.",
+    abstract: "Show the logs of nodes or of an app, or collect an evidence bundle.",
     discussion: """
       Reads all masters and agents unless nodes are specified; the components generate and serve \
       are on the bootstrap node. Lines are sorted by time and secrets are redacted.
@@ -20,6 +20,7 @@ struct LogsCommand: AsyncParsableCommand {
       Examples:
         dcosforge logs lxzk01 --component exhibitor
         dcosforge logs --role agent --since 10m --follow
+        dcosforge logs --app /web -n 20
         dcosforge logs --bundle evidence.tar.gz
       """)
 
@@ -39,6 +40,12 @@ struct LogsCommand: AsyncParsableCommand {
       valueName: "name"), completion: .list(LogSource.names))
   var components: [String] = []
 
+  @Option(
+    help: ArgumentHelp(
+      "Show the stdout and stderr of this app's or pod's tasks, and of the last that ended.",
+      valueName: "id"))
+  var app: String?
+
   @Flag(name: .shortAndLong, help: "Follow new lines until Ctrl-C.")
   var follow = false
 
@@ -54,7 +61,7 @@ struct LogsCommand: AsyncParsableCommand {
   @Option(
     name: [.customShort("n"), .long],
     help: ArgumentHelp(
-      "Maximum number of lines per node.",
+      "Maximum number of lines per node, or with --app per task and stream.",
       discussion: "Default: 200; unlimited with --since or --boot.", valueName: "number"))
   var lines: Int?
 
@@ -72,10 +79,15 @@ struct LogsCommand: AsyncParsableCommand {
     if let lines, lines < 1 { throw ValidationError("-n must be at least 1") }
     let hasOthers =
       !names.isEmpty || !components.isEmpty || follow || since != nil || boot || lines != nil
-      || !selection.isEmpty
+      || !selection.isEmpty || app != nil
     if bundle != nil, hasOthers {
       throw ValidationError(
         "--bundle collects everything and cannot be combined with other options")
+    }
+    if app != nil, !components.isEmpty || follow || since != nil || boot {
+      throw ValidationError(
+        "--app cannot be combined with --component, --follow, --since or --boot, which apply to "
+          + "the nodes' journals")
     }
   }
 
@@ -87,15 +99,24 @@ struct LogsCommand: AsyncParsableCommand {
     let logs = Logs(
       session.spec, keys: session.keys, context: try session.context(),
       redaction: session.redaction)
+    let isJSON = self.session.output == .json
+    if let app {
+      let report = try await logs.read(app: app, lines: lines ?? Self.defaultLineLimit, on: nodes)
+      await LogPrinter.show(report.outputs, isJSON: isJSON)
+      return try end(notes: report.notes, failures: report.failures, session)
+    }
     let printer = LogPrinter(
-      nodes, units: nodes.flatMap { logs.units(of: $0, query).all },
-      isJSON: self.session.output == .json)
+      nodes, units: nodes.flatMap { logs.units(of: $0, query).all }, isJSON: isJSON)
     if follow { return try await followUntilInterrupted(logs, query, nodes, printer) }
     let report = try await logs.read(query, on: nodes)
     await printer.show(report.entries)
-    for note in report.notes { Console.standard.printNote(note) }
-    Console.standard.printErrors(report.failures, in: session.spec)
-    if let failure = report.failures.first { throw ExitCode(failure.exitStatus.rawValue) }
+    try end(notes: report.notes, failures: report.failures, session)
+  }
+
+  private func end(notes: [String], failures: [ForgeError], _ session: Session) throws {
+    for note in notes { Console.standard.printNote(note) }
+    Console.standard.printErrors(failures, in: session.spec)
+    if let failure = failures.first { throw ExitCode(failure.exitStatus.rawValue) }
   }
 
   private func chosen(_ session: Session) async throws(ForgeError) -> [NodeSpec] {

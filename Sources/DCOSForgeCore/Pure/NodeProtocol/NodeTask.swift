@@ -69,6 +69,7 @@ package enum NodeTask: Hashable, Sendable {
   case readHealth(HealthRequest)
   /// A query of systemd journals, which prints `journalctl`'s JSON and can wait for new entries.
   case readLogs(LogRequest)
+  case readTaskOutput(TaskOutputRequest)
   case collectEvidence(EvidenceRequest)
   /// An operator API call to the Mesos leader, through the master at this address.
   case callMesos(OperatorCall, at: IPv4Address)
@@ -120,7 +121,7 @@ extension NodeTask {
     case .restartUnits: Self.smallOutputLimit
     case .setKeys, .setResolvers, .stagePackages, .lease, .rerunUnits: Self.smallOutputLimit
     case .setFilter, .setHostKey: Self.smallOutputLimit
-    case .readLogs: 2 * LogRequest.byteLimit + Self.smallOutputLimit
+    case .readLogs, .readTaskOutput: 2 * LogRequest.byteLimit + Self.smallOutputLimit
     }
   }
 
@@ -169,6 +170,7 @@ extension NodeTask {
     case .listAgents(let address, let id): NodeScript.listAgents(address, only: id)
     case .readHealth(let request): NodeScript.readHealth(request)
     case .readLogs(let request): NodeScript.readLogs(request)
+    case .readTaskOutput(let request): request.script
     case .collectEvidence(let request): NodeScript.collectEvidence(request)
     case .callMesos(let call, let address): call.script(at: address)
     case .trial(let request): request.script

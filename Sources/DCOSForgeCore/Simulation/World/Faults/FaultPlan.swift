@@ -141,6 +141,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case releaseInstances = "release-instances"
   case readHealth = "read-health"
   case readLogs = "read-logs"
+  case readTaskOutput = "read-task-output"
   case collectEvidence = "collect-evidence"
   case ask
   case seal
@@ -193,6 +194,7 @@ extension NodeTask {
     case .releaseInstances: .releaseInstances
     case .readHealth: .readHealth
     case .readLogs: .readLogs
+    case .readTaskOutput: .readTaskOutput
     case .collectEvidence: .collectEvidence
     case .ask: .ask
     case .runScript: .runScript

@@ -80,6 +80,8 @@ extension SimulatedWorld {
     case .callMesos: return called(taskSchedule, node)
     case .readHealth(let request): return health(request, node)
     case .readLogs(let request): return logs(request, node)
+    case .readTaskOutput(let request):
+      return Self.printed(TaskOutput.text(request.files.map { "\($0.stream) of \($0.task.id)\n" }))
     case .collectEvidence(let request): return evidence(request, node)
     case .ask(let question, _): return answer(question, node)
     }

@@ -151,7 +151,7 @@ extension SimulatedWorld {
       taskSchedule.steps = [.work(Self.followTime, .nothing)]
     case .readLogs, .collectEvidence, .facts, .clock, .detectIP, .reachPeers, .checksum,
       .fetchServed, .readQuorum, .listAgents, .readHealth, .ask, .describe, .inspectServed,
-      .readPackages:
+      .readPackages, .readTaskOutput:
       taskSchedule.steps = [.work(drawn(timings.exchange, disk), .nothing)]
     }
     return taskSchedule
