@@ -152,7 +152,8 @@ import Testing
       + #"{"record":"source","name":"container","status":0}"# + "\n" + NodeReport.end
     let services = HTTPResult(
       url: "http://10.1.1.51:5050/x",
-      text: #"{"slaves":[],"frameworks":[{"id":"a","name":"b","TASK_RUNNING":2,"#
+      text: #"{"slaves":[{"id":"s","hostname":"h","resources":{"cpus":2},"#
+        + #""used_resources":{"cpus":1}}],"frameworks":[{"id":"a","name":"b","TASK_RUNNING":2,"#
         + #""TASK_STAGING":1,"used_resources":{"cpus":0.3,"mem":64,"disk":0.0}}]}"#)
     return [
       Sample(
@@ -345,6 +346,7 @@ import Testing
     case .services:
       let listing = try ServicesReport(result, on: node)
       return clean(ServiceListingText(listing).lines)
+        + CapacityText(Samples.spec, listing.agents).lines
         + [try ServiceListingRecord(Samples.spec, listing).prettyJSON().escaped]
     case .deployments: return clean(try DeploymentsReport(result, on: node).apps)
     case .workloads: return clean(ExportText(try Workloads(result, on: node), directory: "x").lines)

@@ -35,7 +35,10 @@ struct ServicesCommand: AsyncParsableCommand {
       if isJSON {
         Console.standard.printDocument(ServiceListingRecord(session.spec, listing))
       } else {
-        Console.standard.printResult(ServiceListingText(listing).lines.joined(separator: "\n"))
+        let tables = [
+          ServiceListingText(listing).lines, CapacityText(session.spec, listing.agents).lines,
+        ]
+        Console.standard.printResult(tables.joined(separator: [""]).joined(separator: "\n"))
       }
     }
   }

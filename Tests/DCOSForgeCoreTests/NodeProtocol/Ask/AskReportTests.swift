@@ -54,10 +54,10 @@ import Testing
       ]), on: node, of: spec)
   }
 
-  private func services(_ text: String) throws -> ServicesReport {
+  private func services(_ text: String, agents: String = agent) throws -> ServicesReport {
     let proof = HTTPResult(url: summary().url, text: Self.master)
     return try ServicesReport(
-      result(["summary": summary(services: text), "master": proof]), on: node)
+      result(["summary": summary(agents: agents, services: text), "master": proof]), on: node)
   }
 
   @Test func nodeTableHasTheNodesNamesBeforeTheColumnsOfTheDCOSCLI() throws {
@@ -176,6 +176,23 @@ import Testing
     #expect(
       ServiceListingText(try services("")).lines
         == ["No services are registered with the Mesos master at 10.1.1.51."])
+  }
+
+  @Test func freeResourcesOfEachAgentAreListedAsTableAndJSON() throws {
+    let listing = try services(
+      "",
+      agents: #"{"id":"S1","hostname":"10.1.1.100","resources":{"cpus":1e300,"mem":1},"#
+        + #""used_resources":{"mem":2}},{"id":"S0","hostname":"10.1.1.13","active":true,"#
+        + #""resources":{"cpus":2.0,"mem":6144.0,"disk":900},"#
+        + #""used_resources":{"cpus":1.1,"mem":32.0}}"#)
+    #expect(
+      CapacityText(spec, listing.agents).lines == [
+        "AGENT       ACTIVE  FREE CPU      FREE MEM   FREE DISK",
+        "lxb001      True    0.9 of 2  6112 of 6144  900 of 900",
+        "10.1.1.100  False          ?        0 of 1      0 of 0",
+      ])
+    let json = try ServiceListingRecord(spec, listing).lineJSON()
+    #expect(json.contains(#""mem":{"free":6112,"total":6144},"node":"lxb001""#))
   }
 
   /// A service chooses its own name, which must not control the terminal or break the columns.

@@ -27,7 +27,9 @@ import Testing
 
   /// Returns an executor as an agent's `/state` has it. A task with a time has failed then.
   private static func executor(_ tasks: (id: String, ended: Int?)...) -> String {
-    let live = tasks.filter { $0.ended == nil }.map { #"{"id":"\#($0.id)","state":"TASK_RUNNING"}"# }
+    let live = tasks.filter { $0.ended == nil }.map {
+      #"{"id":"\#($0.id)","state":"TASK_RUNNING"}"#
+    }
     let ended = tasks.compactMap { task in
       task.ended.map {
         #"{"id":"\#(task.id)","state":"TASK_FAILED","statuses":[{"timestamp":\#($0).5}]}"#
@@ -50,7 +52,8 @@ import Testing
       context.shell = AnsweringShell(base: cluster.shell) { node, task in
         switch task {
         case .ask(.agentState, _):
-          ClusterQuery.text([(.agent, HTTPResult(url: "", text: states["\(node)"] ?? Self.state()))])
+          ClusterQuery.text([(.agent, HTTPResult(url: "", text: states["\(node)"] ?? Self.state()))]
+          )
         case .readTaskOutput: files.map(TaskOutput.text)
         default: nil
         }
@@ -76,7 +79,8 @@ import Testing
             Self.executor(("a_web.v2.\(Self.uuid(2))", nil)),
           ], ended: [Self.executor(("a_web.\(Self.uuid(3))", 10))]),
         "lxb002": Self.state(ended: [
-          Self.executor(("a_web.\(Self.uuid(4))", 30)), Self.executor(("a_web.\(Self.uuid(5))", 20)),
+          Self.executor(("a_web.\(Self.uuid(4))", 30)),
+          Self.executor(("a_web.\(Self.uuid(5))", 20)),
           Self.executor(("web.\(Self.uuid(6))", 40)),
         ]),
       ], files: ["out\n", "err\n"])

@@ -61,11 +61,21 @@ package struct ServiceListingRecord: Encodable, Sendable {
     package var id: String
   }
 
+  package struct Agent: Encodable, Sendable {
+    /// The node in the cluster file that has this address.
+    package var node: String?
+    package var ip: String
+    package var id: String
+    package var active: Bool
+    package var cpus, mem, disk: AgentCapacity.Amount?
+  }
+
   package var schema = 1
   package var cluster: String
   /// The address of the leading Mesos master.
   package var leader: String
   package var services: [Service]
+  package var agents: [Agent]
 
   package init(_ spec: ClusterSpec, _ listing: ServicesReport) {
     cluster = spec.name
@@ -74,6 +84,12 @@ package struct ServiceListingRecord: Encodable, Sendable {
       Service(
         name: $0.name, host: $0.host, active: $0.isActive, tasks: $0.tasks, cpus: $0.cpus,
         mem: $0.memory, disk: $0.disk, id: $0.id)
+    }
+    let names = NodeNames(spec)
+    agents = listing.agents.map {
+      Agent(
+        node: names[$0.ip]?.description, ip: $0.ip, id: $0.id, active: $0.isActive, cpus: $0.cpus,
+        mem: $0.memory, disk: $0.disk)
     }
   }
 }

@@ -26,7 +26,8 @@ extension Logs {
     }
     return try await connections.closing { () async throws(ForgeError) in
       var report = AppReport()
-      let found = await ask(agents, failures: &report.failures) { (agent) async throws(ForgeError) in
+      let found = await ask(agents, failures: &report.failures) {
+        (agent) async throws(ForgeError) in
         let result = try await connections.run(
           .ask(.agentState, at: agent.address), on: agent, timeout: connections.queryTimeout)
         return try AppExecutor.all(of: app, in: result, on: agent).map { (agent.name, $0) }
@@ -38,7 +39,8 @@ extension Logs {
       }
       let executors = Dictionary(grouping: chosen, by: \.0).mapValues { $0.map(\.1) }
       let hosts = agents.filter { executors[$0.name] != nil }
-      let outputs = await ask(hosts, failures: &report.failures) { (agent) async throws(ForgeError) in
+      let outputs = await ask(hosts, failures: &report.failures) {
+        (agent) async throws(ForgeError) in
         let request = TaskOutputRequest(
           executors[agent.name] ?? [], lines: lines, room: Self.keptLimit / hosts.count)
         let result = try await connections.run(

@@ -4,12 +4,25 @@ package import ForgeSupport
 /// The Mesos leader's `state-summary` response, together with the leader's address.
 struct MesosSummary {
   struct Slave: Decodable {
+    enum CodingKeys: String, CodingKey {
+      case id, hostname, pid, active, attributes, domain, resources
+      case used = "used_resources"
+    }
+
     var id: String
     var hostname: String
     var pid: String?
     var active: Bool?
     var attributes: Attributes?
     var domain: FaultDomain?
+    var resources, used: MesosResources?
+
+    /// The address in a libprocess PID such as `slave(1)@10.1.1.13:5051`, or else the host name.
+    var address: String {
+      guard let pid, let at = pid.lastIndex(of: "@"), let colon = pid.lastIndex(of: ":"), at < colon
+      else { return hostname }
+      return String(pid[pid.index(after: at)..<colon])
+    }
   }
 
   struct Attributes: Decodable {
@@ -188,8 +201,7 @@ package struct NodesReport: Hashable, Sendable {
     leader = summary.leader
     let agents = summary.slaves.map { slave in
       Member(
-        hostname: slave.hostname, ip: Self.address(ofProcess: slave.pid) ?? slave.hostname,
-        id: slave.id,
+        hostname: slave.hostname, ip: slave.address, id: slave.id,
         kind: slave.attributes?.isPublic == true ? .publicAgent : .agent,
         isActive: slave.active, region: slave.domain?.fault?.region?.name,
         zone: slave.domain?.fault?.zone?.name)
@@ -231,13 +243,6 @@ package struct NodesReport: Hashable, Sendable {
     }
     return key(one) < key(other)
   }
-
-  /// Extracts the address from a libprocess PID such as `slave(1)@10.1.1.13:5051`.
-  private static func address(ofProcess pid: String?) -> String? {
-    guard let pid, let at = pid.lastIndex(of: "@"), let colon = pid.lastIndex(of: ":"), at < colon
-    else { return nil }
-    return String(pid[pid.index(after: at)..<colon])
-  }
 }
 
 /// The services that are registered with Mesos, as `dcos service` lists them.
@@ -261,6 +266,8 @@ package struct ServicesReport: Hashable, Sendable {
 
   package var leader: String
   package var services: [Service]
+  /// The agents, sorted by address.
+  package var agents: [AgentCapacity]
 
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "listing the services"
@@ -274,6 +281,9 @@ package struct ServicesReport: Hashable, Sendable {
         tasks: framework.tasks, cpus: framework.used.cpus, memory: framework.used.memory,
         disk: framework.used.disk, id: framework.id)
     }.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
+    agents = summary.slaves.map(AgentCapacity.init).sorted {
+      (IPv4Address($0.ip)?.rawValue ?? .max, $0.id) < (IPv4Address($1.ip)?.rawValue ?? .max, $1.id)
+    }
   }
 }
 
