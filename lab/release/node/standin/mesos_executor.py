@@ -19,6 +19,7 @@ from typing import Any, NoReturn
 from uuid import uuid4
 
 from .mesos_containerizer import command_line, variables
+from .mesos_health_checker import verdicts
 
 Json = dict[str, Any]
 
@@ -60,7 +61,7 @@ class Executor:
         self.shutdown_grace = seconds(os.environ["MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD"]) - 1
         self.lock = threading.RLock()  # guards what follows
         self.subscribed = self.killed = self.ended = self.shutting_down = False
-        self.task_acknowledged = self.reports_killing = False
+        self.task_acknowledged = self.reports_killing = self.failed_health_check = False
         self.task: Json = {}
         self.process: subprocess.Popen[bytes] | None = None
         self.unacknowledged: dict[str, Json] = {}  # updates by UUID, oldest first
@@ -85,7 +86,7 @@ class Executor:
         except CONNECTION_ERRORS as error:
             log(f"Failed to send {update['status']['state']}: {error}")
 
-    def report(self, state: str, **fields: str) -> None:
+    def report(self, state: str, **fields: object) -> None:
         uuid = base64.b64encode(uuid4().bytes).decode()
         status = {"task_id": self.task["task_id"], "state": state, "source": "SOURCE_EXECUTOR"}
         status |= {"executor_id": self.ids["executor_id"], "uuid": uuid, "timestamp": time.time()}
@@ -109,6 +110,19 @@ class Executor:
         log(f"Forked command at {self.process.pid}")
         self.report("TASK_RUNNING")
         threading.Thread(target=self.reap, args=(self.process,), daemon=True).start()
+        if "health_check" in task:
+            threading.Thread(target=self.check_health, args=(environment,), daemon=True).start()
+
+    def check_health(self, environment: dict[str, str]) -> None:
+        for verdict in verdicts(self.task["health_check"], environment):
+            with self.lock:
+                if self.killed or self.ended:
+                    return
+                reason = "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED"
+                self.report("TASK_RUNNING", healthy=verdict.is_healthy, reason=reason)
+                if verdict.kills_task:
+                    self.failed_health_check = True
+                    self.kill(grace_period(self.task, DEFAULT_GRACE_SECONDS))
 
     def reap(self, process: subprocess.Popen[bytes]) -> None:
         code = process.wait()
@@ -122,7 +136,8 @@ class Executor:
     def finish(self, state: str, message: str) -> None:
         log(message)
         self.ended = True
-        self.report(state, message=message)
+        health = {"healthy": False} if self.failed_health_check else {}
+        self.report(state, message=message, **health)
         if self.shutting_down and not self.subscribed:
             self.exit()
 

@@ -6,15 +6,30 @@ import time
 from typing import NamedTuple, NotRequired, TypedDict
 
 from .. import node, zookeeper
-from . import volumes
+from . import constraints, health_checks, volumes
+from .constraints import Placement
 from .driver import Json
+from .health import HealthMonitor
+from .launch_queue import OfferStatistics
 from .offers import Allocation, Offer, TaskSpec
+from .readiness import ReadinessMonitor
 from .scheduler import FINISHED, RUNNING, STAGING, UNREACHABLE, Scheduler, Task
 from .service import ApiError, invalid, timestamp, validate_run, with_defaults
+from .task_ids import instance_of, next_launch
 
 KEPT_VERSIONS = 10
 GONE, GONE_BY_OPERATOR = "TASK_GONE", "TASK_GONE_BY_OPERATOR"
 BACKOFF_STATES = (FINISHED, "TASK_FAILED", "TASK_ERROR")
+# TaskFailure.isFailureState, so neither a drain nor an unreachable agent leaves a lastTaskFailure.
+FAILURE_STATES = (
+    "TASK_FAILED",
+    "TASK_ERROR",
+    "TASK_LOST",
+    "TASK_DROPPED",
+    "TASK_UNKNOWN",
+    GONE,
+    GONE_BY_OPERATOR,
+)
 VIABLE_SECONDS = 60  # a task that ran this long resets the backoff
 RESERVATION_SECONDS = 60  # for a new reservation to be offered; Marathon waits 20 s
 CLEAN_UP_SECONDS = 60  # how long offers are searched for leftover reservations
@@ -29,6 +44,7 @@ READ_ONLY = (
     "tasksHealthy",
     "tasksUnhealthy",
     "lastTaskFailure",
+    "readinessCheckResults",
 )
 DEFAULTS: Json = {
     "id": "",
@@ -46,6 +62,7 @@ DEFAULTS: Json = {
     "fetch": [],
     "labels": {},
     "healthChecks": [],
+    "readinessChecks": [],
     "container": None,
     "dependencies": [],
     "acceptedResourceRoles": ["*"],
@@ -68,6 +85,7 @@ class App(TypedDict):
     config_version: str  # of the last change other than scaling
     versions: dict[str, Json]  # newest first
     last_failure: NotRequired[Json]
+    pod: NotRequired[Json]  # the definition from which `spec` was derived
 
 
 class Backoff(NamedTuple):
@@ -86,6 +104,8 @@ def parse_app(given: Json) -> Json:
     """Returns the definition with its defaults, or raises ApiError."""
     given = given | {"container": volumes.parse_container(given.get("container"))}
     defaults = DEFAULTS | (volumes.RESIDENT_DEFAULTS if volumes.of_app(given) else {})
+    if given.get("unreachableStrategy") == "disabled":
+        defaults["unreachableStrategy"] = "disabled"
     spec = with_defaults({key: given[key] for key in given if key not in READ_ONLY}, defaults)
     if volumes.of_app(spec):
         volumes.validate_resident(spec)
@@ -93,39 +113,24 @@ def parse_app(given: Json) -> Json:
     if spec.get("uris") and spec["fetch"]:
         raise invalid("/uris", "may not be set in conjunction with fetch")
     validate_run(spec)
-    if spec["fetch"] or spec["healthChecks"]:
-        raise invalid("/", "the stand-in runs plain commands: no images, URIs or health checks")
+    if spec["fetch"]:
+        raise invalid("/", "the stand-in runs plain commands: no images or URIs")
     if not all(isinstance(one, dict) for one in spec["portDefinitions"]):
         raise invalid("/portDefinitions", "must hold objects")
     ports = [one.get("port", 0) for one in spec["portDefinitions"]]
     if spec.pop("ports", ports) != ports and given.get("portDefinitions") is not None:
         raise invalid("/", "cannot specify both ports and port definitions")
     for constraint in spec["constraints"]:
-        try:
-            _host_pattern(constraint)
-        except (ValueError, re.error) as error:
-            raise invalid("/constraints", str(error)) from None
+        constraints.validate(constraint)
+    spec["healthChecks"] = health_checks.parse_health_checks(spec)
+    spec["readinessChecks"] = health_checks.parse_readiness_checks(spec)
+    strategy = spec["unreachableStrategy"]
+    if (
+        strategy != "disabled"
+        and strategy["inactiveAfterSeconds"] > strategy["expungeAfterSeconds"]
+    ):
+        raise invalid("/unreachableStrategy", "inactiveAfterSeconds exceeds expungeAfterSeconds")
     return spec
-
-
-def _host_pattern(constraint: object) -> re.Pattern[str]:
-    match constraint:
-        case ["hostname" | "@hostname", "UNIQUE"]:
-            return re.compile(".*")
-        case ["hostname" | "@hostname", "CLUSTER", str(hostname)]:
-            return re.compile(re.escape(hostname))
-        case ["hostname" | "@hostname", "LIKE", str(pattern)]:
-            return re.compile(pattern)
-    raise ValueError("the stand-in supports UNIQUE, CLUSTER and LIKE on hostname")
-
-
-def instance_id_in(task_id: str) -> str:
-    """The id of a task with volumes is that of its instance, and the number of the launch."""
-    return re.sub(r"\.\d+$", "", task_id)
-
-
-def instance_of(task: Task) -> str:
-    return instance_id_in(task["id"])
 
 
 class AppScheduler(Scheduler):
@@ -136,22 +141,41 @@ class AppScheduler(Scheduler):
         # Marathon 1.8 dropped the condition Reserved, and learned to abandon a reservation
         # (MARATHON-8607).
         self._abandons_reservations = not version.startswith(("1.6.", "1.7."))
-        self.apps: dict[str, App] = self.state.setdefault("apps", {})
+        # From 1.8 on, an instance outlives its task even without volumes (Instance.isScheduled).
+        self.relaunches = not version.startswith(("1.6.", "1.7."))
+        # maintenance_mode is on by default from 1.7, and DC/OS 1.11 does not enable it.
+        self._heeds_maintenance = not version.startswith("1.6.")
+        # The API names the role of tasks, pods and queue entries from 1.9 on.
+        has_roles = not version.startswith(("1.6.", "1.7.", "1.8."))
+        self.role_field: Json = {"role": volumes.ROLE} if has_roles else {}
+        self.apps: dict[str, App] = self.state.setdefault("apps", {})  # and pods
         self.deployments: dict[str, Json] = self.state.setdefault("deployments", {})  # by app id
         self.groups: dict[str, Json] = self.state.setdefault("groups", {})  # the posted ones
         self.instances: dict[str, volumes.Instance] = self.state.setdefault("instances", {})
         self.backoffs: dict[str, Backoff] = {}
         self._clean_up_until = 0.0
+        # The last tasks of the instances without volumes that wait for a relaunch.
+        self._ended: list[Task] = self.state.setdefault("ended", [])
+        self._unmatched: set[str] = set()  # the apps that the present offer does not serve
+        self.queue: dict[str, OfferStatistics] = {}
+        self.readiness = ReadinessMonitor(self)
+        self.health = HealthMonitor(self)
+        for task in self.tasks.values():
+            self.health.record_status(task)
 
-    def put(self, spec: Json, *, force: bool, restart: bool = False) -> Json:
+    def put(
+        self, spec: Json, *, force: bool, restart: bool = False, pod: Json | None = None
+    ) -> Json:
         """Creates or updates an app, and returns its deployment."""
         old = self.apps.get(spec["id"])
+        if old and "pod" in old:
+            raise invalid("/id", "a pod has this id")
         if old:
             volumes.validate_update(old["spec"], spec)
         action, config_version = "RestartApplication" if old else "StartApplication", None
         if old and not restart and old["spec"] | {"instances": spec["instances"]} == spec:
             action, config_version = "ScaleApplication", old["config_version"]
-        deployment = self._deploy(spec["id"], action, force)
+        deployment = self._deploy(spec["id"], action, force, is_pod=pod is not None)
         version = deployment["version"]
         versions = {version: spec} | (old["versions"] if old else {})
         self.apps[spec["id"]] = App(
@@ -160,10 +184,16 @@ class AppScheduler(Scheduler):
             config_version=config_version or version,
             versions=dict(list(versions.items())[:KEPT_VERSIONS]),
         )
+        if old and "last_failure" in old:
+            self.apps[spec["id"]]["last_failure"] = old["last_failure"]
+        if pod:
+            self.apps[spec["id"]]["pod"] = pod
         return deployment
 
     def delete(self, app_id: str, *, force: bool) -> Json:
-        deployment = self._deploy(app_id, "StopApplication", force)
+        deployment = self._deploy(
+            app_id, "StopApplication", force, is_pod="pod" in self.apps[app_id]
+        )
         del self.apps[app_id]
         for instance_id in self._instances_of(app_id):
             self.forget(instance_id)
@@ -179,6 +209,30 @@ class AppScheduler(Scheduler):
         if self.tasks.pop(task["id"], None):
             self.kill(task)
         self.forget(instance_of(task))
+        self._ended[:] = [one for one in self._ended if one["id"] != task["id"]]
+
+    def replace(self, task: Task) -> None:
+        """Kills a task, whose replacement is launched once it has ended.
+
+        As in KillAction, an unreachable one is given up, or left alone if it has volumes.
+        """
+        if task["id"] not in self.tasks or task["killed"]:
+            return
+        if task["state"] != UNREACHABLE:
+            self.kill(task)
+            task["keeps_place"] = True
+        elif instance_of(task) not in self.instances:
+            del self.tasks[task["id"]]
+
+    def kill_unhealthy(self, task: Task, cause: str) -> None:
+        message = f"Task was killed since health check failed. Reason: {cause}"
+        self._record_failure(task, "TASK_KILLED", message)
+        self.replace(task)
+
+    def spec_of(self, task: Task) -> Json | None:
+        """The definition from which the task was launched, or else the latest."""
+        app = self.apps.get(task["owner"])
+        return app["versions"].get(task["version"], app["spec"]) if app else None
 
     def _instances_of(self, app_id: str) -> dict[str, volumes.Instance]:
         return {key: one for key, one in self.instances.items() if one["owner"] == app_id}
@@ -187,8 +241,8 @@ class AppScheduler(Scheduler):
         return {key: one for key, one in self._instances_of(app_id).items() if one["volume_ids"]}
 
     def listed_tasks(self, app_id: str) -> list[Task]:
-        """What the API shows: the active tasks, and one for each reservation that has none."""
-        tasks = self.tasks_of(app_id)
+        """What the API shows: the active tasks, and the last of each instance that has none."""
+        tasks = self.tasks_of(app_id) + [one for one in self._ended if one["owner"] == app_id]
         busy = {instance_of(task) for task in tasks}
         for instance_id, instance in self._reservations_of(app_id).items():
             # The API has no name for the condition Reserved, and calls it staging.
@@ -199,7 +253,7 @@ class AppScheduler(Scheduler):
             idle = Task(
                 id=f"{instance_id}.{launches}" if launches else instance_id,
                 owner=app_id,
-                version="",
+                version=self.apps[app_id]["config_version"],
                 agent_id=instance["agent_id"],
                 host=instance["host"],
                 ports=[],
@@ -219,28 +273,46 @@ class AppScheduler(Scheduler):
                 deployments=[{"id": self.deployments[app_id]["id"]}],
             )
 
-    def _deploy(self, app_id: str, action: str, force: bool) -> Json:
+    def _deploy(self, app_id: str, action: str, force: bool, *, is_pod: bool) -> Json:
         self.check_unlocked(app_id, force)
         step = {"action": action, "app": app_id}
+        if is_pod:
+            step = {"action": action.replace("Application", "Pod"), "pod": app_id}
         self.backoffs.pop(app_id, None)
         self.deployments[app_id] = {
             "id": node.new_id(),
             "version": timestamp(time.time()),
-            "affectedApps": [app_id],
-            "affectedPods": [],
+            "affectedApps": [] if is_pod else [app_id],
+            "affectedPods": [app_id] if is_pod else [],
             "steps": [{"actions": [step]}],
-            "currentActions": [step | {"readinessCheckResults": []}],
+            "currentActions": [step],
             "currentStep": 1,
             "totalSteps": 1,
         }
         return self.deployments[app_id]
 
-    def _current_tasks(self, app: App) -> list[Task]:
-        tasks = self.tasks_of(app["spec"]["id"])
-        return [t for t in tasks if t["version"] == app["config_version"] and not t["killed"]]
+    def current_tasks(self, app: App) -> list[Task]:
+        """The tasks that count toward `instances`."""
+        return [
+            task
+            for task in self.tasks_of(app["spec"]["id"])
+            if task["version"] == app["config_version"]
+            and (not task["killed"] or task.get("keeps_place"))
+            and not self._is_inactive(task)
+        ]
+
+    def _unreachable_deadline(self, task: Task, key: str) -> float:
+        """When a limit of the task's unreachableStrategy is reached."""
+        spec = self.spec_of(task)
+        if task["state"] != UNREACHABLE or not spec or spec["unreachableStrategy"] == "disabled":
+            return math.inf
+        return float(task.get("since", 0) + spec["unreachableStrategy"][key])
+
+    def _is_inactive(self, task: Task) -> bool:
+        return self._unreachable_deadline(task, "inactiveAfterSeconds") <= time.time()
 
     def missing_instances(self, app: App) -> int:
-        return max(0, int(app["spec"]["instances"]) - len(self._current_tasks(app)))
+        return max(0, int(app["spec"]["instances"]) - len(self.current_tasks(app)))
 
     def pending(self) -> list[TaskSpec]:
         specs = []
@@ -263,17 +335,42 @@ class AppScheduler(Scheduler):
             specs += [task] * min(self.missing_instances(app), 100)
         return specs
 
-    def may_place(self, spec: TaskSpec, hostname: str) -> bool:
-        hosts = [task["host"] for task in self._current_tasks(self.apps[spec.owner])]
-        hosts += [one["host"] for one in self._reservations_of(spec.owner).values()]
-        taken = hostname in hosts
-        return all(
-            _host_pattern(constraint).fullmatch(hostname) and not (taken and "UNIQUE" in constraint)
-            for constraint in spec.run["constraints"]
+    def new_task_id(self, spec: TaskSpec) -> str:
+        for task in self._ended:
+            if (task["owner"], task["version"]) == (spec.owner, spec.version):
+                self._ended.remove(task)
+                return next_launch(task["id"])
+        pod = self.apps[spec.owner].get("pod")
+        if not pod and not self.relaunches:
+            return super().new_task_id(spec)
+        container = pod["containers"][0]["name"] if pod else "_app"
+        launch = ".1" if self.relaunches else ""
+        return f"{spec.id_prefix}.instance-{node.new_id()}.{container}{launch}"
+
+    def launch(self, task_id: str, spec: TaskSpec, offer: Offer, allocation: Allocation) -> Json:
+        spec = spec._replace(health_check=health_checks.for_mesos(spec.run, allocation.ports))
+        if pod := self.apps[spec.owner].get("pod"):
+            ports = zip(health_checks.port_names(spec.run), allocation.ports, strict=True)
+            env = {f"ENDPOINT_{name}".upper(): str(port) for name, port in ports}
+            spec = spec._replace(name=pod["containers"][0]["name"], env=spec.env | env)
+        return super().launch(task_id, spec, offer, allocation)
+
+    def _is_closed(self, offer: Offer) -> bool:
+        return self._heeds_maintenance and offer.is_in_maintenance(time.time())
+
+    def may_place(self, spec: TaskSpec, offer: Offer) -> bool:
+        # TaskLauncherActor leaves unreachable instances out.
+        tasks = [t for t in self.current_tasks(self.apps[spec.owner]) if t["state"] != UNREACHABLE]
+        instances = {instance_of(task): task for task in tasks} | self._reservations_of(spec.owner)
+        placed = [Placement(one["host"], one.get("attributes", {})) for one in instances.values()]
+        offered = Placement(offer.hostname, offer.attributes)
+        return not self._is_closed(offer) and all(
+            constraints.is_met(one, offered, placed) for one in spec.run["constraints"]
         )
 
     def waits_for(self, task: Task) -> bool:
-        return instance_of(task) in self.instances and not task["killed"]
+        is_expunged = self._unreachable_deadline(task, "expungeAfterSeconds") <= time.time()
+        return not task["killed"] and not is_expunged
 
     def _monitored(self) -> list[Task]:
         """The unreachable tasks that count as gone once their reservation is offered."""
@@ -284,6 +381,7 @@ class AppScheduler(Scheduler):
         for task in self._monitored():
             if instance_of(task) in offer.reservations(self.framework_id):
                 self._on_update({"task_id": {"value": task["id"]}, "state": GONE})
+        self._unmatched.clear()
         super()._on_offer(offer)
 
     def demand(self) -> list[str]:
@@ -304,13 +402,44 @@ class AppScheduler(Scheduler):
         return operations
 
     def place(self, spec: TaskSpec, offer: Offer) -> list[Json]:
-        if not volumes.of_app(spec.run):
-            return super().place(spec, offer)
-        return self._launch_on_reservation(spec, offer) or self._reserve(spec, offer)
+        if spec.owner in self._unmatched:
+            return []
+        if volumes.of_app(spec.run):
+            operations = self._launch_on_reservation(spec, offer) or self._reserve(spec, offer)
+        else:
+            operations = super().place(spec, offer)
+        statistics = self.queue.setdefault(spec.owner, OfferStatistics())
+        if operations:
+            statistics.record_used()
+        else:
+            statistics.record_unused(offer.agent_id, self._decline_reason(spec, offer))
+            self._unmatched.add(spec.owner)
+        return operations
+
+    def _decline_reason(self, spec: TaskSpec, offer: Offer) -> str:
+        """The first reason in Marathon's order.
+
+        It is never AgentMaintenance, because ResourceMatcher adds UnfulfilledConstraint with it.
+        """
+        reservations = self._reservations_of(spec.owner)
+        if self._is_closed(offer) and reservations.keys() & offer.reservations(self.framework_id):
+            return "UnfulfilledConstraint"
+        if len(reservations) >= spec.run["instances"]:
+            return "NoCorrespondingReservationFound"
+        if not offer.usable(spec):
+            return "UnfulfilledRole"
+        if not self.may_place(spec, offer):
+            return "UnfulfilledConstraint"
+        wanted = {one["containerPath"]: one for one in volumes.of_app(spec.run)}
+        disk = spec.run["disk"] + sum(volumes.sizes(wanted, "root").values())
+        if shortage := offer.shortage(spec._replace(run=spec.run | {"disk": disk})):
+            return shortage
+        has_mounts = offer.mount_disks(volumes.sizes(wanted, "mount")) is not None
+        return "InsufficientPorts" if has_mounts else "InsufficientDisk"
 
     def _launch_on_reservation(self, spec: TaskSpec, offer: Offer) -> list[Json]:
         busy = {instance_of(task) for task in self.tasks_of(spec.owner)}
-        if len(busy) >= spec.run["instances"]:
+        if len(busy) >= spec.run["instances"] or self._is_closed(offer):
             return []
         offered = offer.reservations(self.framework_id)
         for instance_id, instance in self._reservations_of(spec.owner).items():
@@ -324,7 +453,7 @@ class AppScheduler(Scheduler):
 
     def _reserve(self, spec: TaskSpec, offer: Offer) -> list[Json]:
         enough = len(self._reservations_of(spec.owner)) >= spec.run["instances"]
-        if enough or not self.framework_id or not self.may_place(spec, offer.hostname):
+        if enough or not self.framework_id or not self.may_place(spec, offer):
             return []
         wanted = {
             f"{spec.id_prefix}#{one['containerPath']}#{node.new_id()}": one
@@ -345,6 +474,7 @@ class AppScheduler(Scheduler):
             owner=spec.owner,
             host=offer.hostname,
             agent_id=offer.agent_id,
+            attributes=offer.attributes,
             ports=allocation.ports,
             volume_ids=list(wanted),
             reserved_at=time.time(),
@@ -352,6 +482,22 @@ class AppScheduler(Scheduler):
             last_state=None,
         )
         return volumes.reserve(self.framework_id, instance_id, allocation.resources, wanted, mounts)
+
+    def task_updated(self, task: Task) -> None:
+        self.health.record_status(task)
+
+    def _record_failure(self, task: Task, state: str, message: str) -> None:
+        if app := self.apps.get(task["owner"]):
+            app["last_failure"] = {
+                "appId": task["owner"],
+                "taskId": task["id"],
+                "state": state,
+                "message": message,
+                "host": task["host"],
+                "slaveId": task["agent_id"],
+                "timestamp": timestamp(time.time()),
+                "version": task["version"],
+            }
 
     def task_ended(self, task: Task, status: Json) -> None:
         if instance := self.instances.get(instance_of(task)):
@@ -362,19 +508,15 @@ class AppScheduler(Scheduler):
             if task["state"] == GONE_BY_OPERATOR and self._abandons_reservations:
                 instance["volume_ids"] = []
         app, now = self.apps.get(task["owner"]), time.time()
-        if app is None or task["killed"]:
+        if app is None or (task["killed"] and not task.get("keeps_place")):
             return
-        app["last_failure"] = {
-            "appId": task["owner"],
-            "taskId": task["id"],
-            "state": task["state"],
-            "message": status.get("message", ""),
-            "host": task["host"],
-            "slaveId": task["agent_id"],
-            "timestamp": timestamp(now),
-            "version": task["version"],
-        }
-        if task["state"] in BACKOFF_STATES:
+        if task["state"] in FAILURE_STATES:
+            self._record_failure(task, task["state"], status.get("message", ""))
+        is_ephemeral = ".instance-" in task["id"] and not volumes.of_app(app["spec"])
+        if self.relaunches and is_ephemeral and task["state"] != UNREACHABLE:
+            state = GONE if task["state"] in (GONE_BY_OPERATOR, "TASK_LOST") else task["state"]
+            self._ended.append(task | {"state": state, "killed": True})
+        if task["state"] in BACKOFF_STATES and not task["killed"]:
             spec, last = app["spec"], self.backoffs.get(task["owner"], Backoff()).seconds
             if now - (task["started_at"] or now) > VIABLE_SECONDS:
                 last = 0
@@ -383,35 +525,73 @@ class AppScheduler(Scheduler):
             self.backoffs[task["owner"]] = Backoff(seconds, now + seconds)
 
     def converge(self) -> float | None:
+        start = time.time()
         for task in self.tasks.values():
             if task["owner"] not in self.apps and not task["killed"]:
                 self.kill(task)
+        deadlines = self._expunge_unreachable() + self.health.start_due_checks()
+        self.readiness.start_checks()
         for app in self.apps.values():
             self._kill_surplus(app)
+        self._update_queue()
         for app_id in list(self.deployments):
             if self._is_deployed(app_id):
                 del self.deployments[app_id]
         now = time.time()
-        deadlines = [self._clean_up_until, *(one.until for one in self.backoffs.values())]
+        deadlines += [self._clean_up_until, *(one.until for one in self.backoffs.values())]
         for instance_id, instance in list(self.instances.items()):
             if instance["last_state"] is None:  # Mesos drops a failed RESERVE silently
                 deadlines.append(instance["reserved_at"] + RESERVATION_SECONDS)
                 if deadlines[-1] <= now:
                     self.forget(instance_id)
-        return min((one for one in deadlines if one > now), default=None)
+        upcoming = [one for one in deadlines if one > start]
+        return min(upcoming, default=None)
+
+    def _expunge_unreachable(self) -> list[float]:
+        """Returns the times at which further tasks become inactive or are expunged."""
+        deadlines = []
+        for task in list(self.tasks.values()):
+            keys = ("inactiveAfterSeconds", "expungeAfterSeconds")
+            inactive, expunge = (self._unreachable_deadline(task, key) for key in keys)
+            if expunge <= time.time():
+                del self.tasks[task["id"]]
+            elif expunge < math.inf:
+                deadlines += [inactive, expunge]
+        return deadlines
+
+    def _update_queue(self) -> None:
+        missing = {app_id: self.missing_instances(app) for app_id, app in self.apps.items()}
+        self.queue = {
+            app_id: self.queue.get(app_id) or OfferStatistics()
+            for app_id, count in missing.items()
+            if count
+        }
+        kept = []
+        for app_id in self.queue:
+            current = app_id, self.apps[app_id]["config_version"]
+            ended = [one for one in self._ended if (one["owner"], one["version"]) == current]
+            kept += ended[: missing[app_id]]
+        self._ended[:] = kept
+
+    def _is_ready(self, task: Task) -> bool:
+        """Whether a deployment can count on a new task."""
+        is_up = task["state"] == RUNNING and not task["killed"]
+        return is_up and self.health.passes_all(task) and not self.readiness.is_awaited(task)
 
     def _kill_surplus(self, app: App) -> None:
         """Scales down, and kills outdated tasks as far as minimumHealthCapacity allows."""
-        spec, current = app["spec"], self._current_tasks(app)
+        spec, current = app["spec"], self.current_tasks(app)
         for task in current[spec["instances"] :]:
             self.kill(task)
         alive = [task for task in self.tasks_of(spec["id"]) if not task["killed"]]
         minimum = math.ceil(spec["instances"] * spec["upgradeStrategy"]["minimumHealthCapacity"])
         if volumes.of_app(spec):  # a replacement needs the volume of the task it replaces
             minimum = min(minimum, spec["instances"] - 1)
-        spare = sum(task["state"] == RUNNING for task in alive) - minimum
-        for task in alive:
-            if task not in current and (task["state"] != RUNNING or spare > 0):
+        outdated = [task for task in alive if task["version"] != app["config_version"]]
+        spare = sum(task["state"] == RUNNING for task in outdated) - minimum
+        spare += sum(map(self._is_ready, current))
+        for task in outdated:
+            if task["state"] != RUNNING or spare > 0:
                 spare -= task["state"] == RUNNING
                 self.kill(task)
 
@@ -419,5 +599,6 @@ class AppScheduler(Scheduler):
         app, tasks = self.apps.get(app_id), self.tasks_of(app_id)
         if app is None:
             return not tasks
-        running = [task for task in self._current_tasks(app) if task["state"] == RUNNING]
-        return bool(len(tasks) == len(running) == app["spec"]["instances"])
+        active = [task for task in tasks if not self._is_inactive(task)]
+        ready = [task for task in self.current_tasks(app) if self._is_ready(task)]
+        return bool(len(active) == len(ready) == app["spec"]["instances"])

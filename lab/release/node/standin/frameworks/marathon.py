@@ -5,9 +5,10 @@ import time
 from posixpath import dirname
 
 from .. import mesos, node, web, zookeeper
-from .apps import App, AppScheduler, Backoff, instance_id_in, instance_of, parse_app, parse_id
+from .apps import App, AppScheduler, Backoff, parse_app, parse_id
 from .driver import Json
-from .scheduler import FAILOVER_SECONDS, RUNNING, STAGING, STARTING, Task
+from .pod_api import POD_PATH, pod_view, route_pod
+from .scheduler import FAILOVER_SECONDS, RUNNING, STAGING, Task
 from .service import (
     ApiError,
     Service,
@@ -18,12 +19,22 @@ from .service import (
     timestamp,
     with_defaults,
 )
+from .task_ids import instance_id_in, instance_of
 from .volumes import PRINCIPAL, ROLE
 
 PORT = 8080
 APP_PATH = re.compile(r"/v2/apps/?(/[^/].*?)(?:/(tasks|versions|restart)(?:/([^/]+))?)?")
 TASK_ID = re.compile(r".+[._][^_.]+")
 STATUS_FILTERS = {"running": RUNNING, "staging": STAGING}
+# app.raml marks these omitEmpty.
+OMITTED_IF_EMPTY = (
+    "constraints",
+    "dependencies",
+    "env",
+    "fetch",
+    "healthChecks",
+    "readinessChecks",
+)
 LABEL_SELECTOR = re.compile(r"([-\w.]+)(?:\s*(==|!=)\s*([-\w.]+))?")
 PAGE = """<!doctype html><title>Marathon (stand-in)</title><h1>Marathon</h1>
 <p>Stand-in of a lab; not Marathon.</p><pre id="s"></pre><script>
@@ -48,20 +59,28 @@ def task_view(scheduler: AppScheduler, task: Task) -> Json:
         "slaveId": task["agent_id"],
         "host": task["host"],
         "ipAddresses": [{"ipAddress": task["host"], "protocol": "IPv4"}],
-        "ports": task["ports"],
+        "ports": [],
+        "healthCheckResults": [one.view(task) for one in scheduler.health.results(task)],
         "localVolumes": [volume_view(task["owner"], one) for one in volume_ids],
     }
     if task["id"] in scheduler.tasks:
         view |= {"version": task["version"], "stagedAt": timestamp(task["staged_at"])}
-    return view | ({"startedAt": timestamp(task["started_at"])} if task["started_at"] else {})
+        view |= {"startedAt": timestamp(task["started_at"])} if task["started_at"] else {}
+        view["ports"] = task["ports"]
+    return view | scheduler.role_field
 
 
 def task_views(scheduler: AppScheduler, tasks: list[Task]) -> list[Json]:
     return [task_view(scheduler, task) for task in tasks]
 
 
+def plain_apps(scheduler: AppScheduler) -> dict[str, App]:
+    """Only /v2/pods shows a pod's tasks, and only it kills them."""
+    return {app_id: app for app_id, app in scheduler.apps.items() if "pod" not in app}
+
+
 def all_tasks(scheduler: AppScheduler) -> list[Task]:
-    return [task for app_id in scheduler.apps for task in scheduler.listed_tasks(app_id)]
+    return [task for app_id in plain_apps(scheduler) for task in scheduler.listed_tasks(app_id)]
 
 
 def list_tasks(scheduler: AppScheduler, query: dict[str, list[str]]) -> list[Json]:
@@ -73,21 +92,30 @@ def list_tasks(scheduler: AppScheduler, query: dict[str, list[str]]) -> list[Jso
     return task_views(scheduler, tasks)
 
 
+def definition_view(app: App) -> Json:
+    shown = {
+        key: value
+        for key, value in app["spec"].items()
+        if value or (value is not None and key not in OMITTED_IF_EMPTY)
+    }
+    changes = {"lastScalingAt": app["version"], "lastConfigChangeAt": app["config_version"]}
+    return shown | {"version": app["version"], "versionInfo": changes}
+
+
 def app_view(scheduler: AppScheduler, app: App, *embeds: str) -> Json:
-    states = [task["state"] for task in scheduler.tasks_of(app["spec"]["id"])]
+    tasks = scheduler.tasks_of(app["spec"]["id"])
+    states = [task["state"] for task in tasks]
+    alive = [[one.is_alive for one in scheduler.health.results(task)] for task in tasks]
     deployment = scheduler.deployments.get(app["spec"]["id"])
-    view = app["spec"] | {
-        "version": app["version"],
-        "versionInfo": {
-            "lastScalingAt": app["version"],
-            "lastConfigChangeAt": app["config_version"],
-        },
-        "tasksStaged": states.count(STAGING) + states.count(STARTING),
+    view = definition_view(app) | {
+        "tasksStaged": states.count(STAGING),
         "tasksRunning": states.count(RUNNING),
-        "tasksHealthy": 0,
-        "tasksUnhealthy": 0,
+        "tasksHealthy": sum(all(results) for results in alive if results),
+        "tasksUnhealthy": sum(not all(results) for results in alive),
         "deployments": [{"id": deployment["id"]}] if deployment else [],
     }
+    if "readiness" in embeds:
+        view["readinessCheckResults"] = scheduler.readiness.results(app["spec"]["id"])
     if {"tasks", "failures"} & set(embeds):
         view["tasks"] = task_views(scheduler, scheduler.listed_tasks(app["spec"]["id"]))
     if {"lastTaskFailure", "failures"} & set(embeds) and "last_failure" in app:
@@ -95,10 +123,14 @@ def app_view(scheduler: AppScheduler, app: App, *embeds: str) -> Json:
     return view
 
 
+def embeds_of(query: dict[str, list[str]]) -> list[str]:
+    return [re.sub(r"^apps?\.", "", one) for one in query.get("embed", [])]
+
+
 def list_apps(scheduler: AppScheduler, query: dict[str, list[str]]) -> list[Json]:
     """As Marathon's AppsResource.search: `id` matches any part of an id, in either case."""
     part = query.get("id", [""])[0].lower()
-    apps = [app for app_id, app in scheduler.apps.items() if part in app_id]
+    apps = [app for app_id, app in plain_apps(scheduler).items() if part in app_id]
     for selector in query["label"][0].split(",") if "label" in query else []:
         if not (match := LABEL_SELECTOR.fullmatch(selector.strip())):
             raise ApiError(422, "The stand-in selects labels by KEY, KEY==VALUE and KEY!=VALUE")
@@ -106,8 +138,7 @@ def list_apps(scheduler: AppScheduler, query: dict[str, list[str]]) -> list[Json
         apps = [app for app in apps if key in app["spec"]["labels"]]
         if operator:
             apps = [a for a in apps if (a["spec"]["labels"][key] == value) == (operator == "==")]
-    embeds = [re.sub(r"^apps?\.", "", one) for one in query.get("embed", [])]
-    return [app_view(scheduler, app, *embeds) for app in apps]
+    return [app_view(scheduler, app, *embeds_of(query)) for app in apps]
 
 
 def group_ids(scheduler: AppScheduler) -> set[str]:
@@ -126,9 +157,9 @@ def group_view(scheduler: AppScheduler, group_id: str, embeds: list[str]) -> Jso
     versions = [one["version"] for one in scheduler.apps.values()]
     view: Json = {"id": group_id, "dependencies": [], "version": max([timestamp(0), *versions])}
     members: Json = {
-        "apps": [app_view(scheduler, app) for app in apps],
+        "apps": [app_view(scheduler, app) for app in apps if "pod" not in app],
         "groups": [group_view(scheduler, one, embeds) for one in groups],
-        "pods": [],
+        "pods": [pod_view(scheduler, app) for app in apps if "pod" in app],
     }
     embedded = {name: members[name] for name in members if not embeds or f"group.{name}" in embeds}
     return view | scheduler.groups.get(group_id, {}) | embedded
@@ -153,13 +184,27 @@ def create_group(scheduler: AppScheduler, request: web.Message) -> web.Message:
 
 def queue_view(scheduler: AppScheduler) -> list[Json]:
     queue = []
-    for app_id, app in scheduler.apps.items():
-        if count := scheduler.missing_instances(app):
-            left = max(0, scheduler.backoffs.get(app_id, Backoff()).until - time.time())
-            delay = {"timeLeftSeconds": int(left), "overdue": not left}
-            view = app_view(scheduler, app)
-            queue.append({"app": view, "count": count, "since": app["version"], "delay": delay})
+    for app_id, statistics in scheduler.queue.items():
+        app = scheduler.apps[app_id]
+        left = max(0, scheduler.backoffs.get(app_id, Backoff()).until - time.time())
+        entry = {"pod": pod_view(scheduler, app)} if "pod" in app else {"app": definition_view(app)}
+        progress = {
+            "count": scheduler.missing_instances(app),
+            "since": timestamp(statistics.since),
+            "delay": {"timeLeftSeconds": int(left), "overdue": not left},
+            "processedOffersSummary": statistics.summary(),
+        }
+        queue.append(entry | progress | scheduler.role_field)
     return queue
+
+
+def deployment_views(scheduler: AppScheduler) -> list[Json]:
+    views = []
+    for app_id, deployment in scheduler.deployments.items():
+        results = {"readinessCheckResults": scheduler.readiness.results(app_id)}
+        actions = [one | results for one in deployment["currentActions"]]
+        views.append(deployment | {"currentActions": actions})
+    return views
 
 
 def deployment_result(deployment: Json, status: int = 200) -> web.Message:
@@ -184,6 +229,8 @@ def kill_tasks(
     for task in tasks:
         if flag(request, "wipe"):
             scheduler.wipe(task)
+        elif not flag(request, "scale"):
+            scheduler.replace(task)
         elif task["id"] in scheduler.tasks:
             scheduler.kill(task)
     for app_id in set(owners):
@@ -226,7 +273,7 @@ def cancel_deployment(scheduler: AppScheduler, request: web.Message, wanted: str
 
 def route_app(scheduler: AppScheduler, request: web.Message, path: re.Match[str]) -> web.Message:
     app_id, resource, item = path.groups()
-    app, force = scheduler.apps.get(app_id), flag(request, "force")
+    app, force = plain_apps(scheduler).get(app_id), flag(request, "force")
     if (request.method, resource) == ("PUT", None):
         update = json_body(request)
         if "version" in update and update.keys() - {"id", "version"}:
@@ -238,7 +285,8 @@ def route_app(scheduler: AppScheduler, request: web.Message, path: re.Match[str]
     tasks = scheduler.listed_tasks(app_id)
     match request.method, resource:
         case "GET", None:
-            return json_response({"app": app_view(scheduler, app, "tasks", "lastTaskFailure")})
+            view = app_view(scheduler, app, "failures", *embeds_of(request.query()))
+            return json_response({"app": view})
         case "DELETE", None:
             return deployment_result(scheduler.delete(app_id, force=force))
         case "POST", "restart":
@@ -286,6 +334,8 @@ class Marathon(Service[AppScheduler]):
     def route(self, scheduler: AppScheduler, request: web.Message, path: str) -> web.Message:
         if match := APP_PATH.fullmatch(path):
             return route_app(scheduler, request, match)
+        if match := POD_PATH.fullmatch(path):
+            return route_pod(scheduler, request, match)
         method = "GET" if request.method == "HEAD" else request.method
         match method, *path.strip("/").split("/"):
             case "GET", "":
@@ -307,8 +357,6 @@ class Marathon(Service[AppScheduler]):
                 return json_response(group_view(scheduler, group_id, embeds or []))
             case "POST", "v2", "groups":
                 return create_group(scheduler, request)
-            case ("GET", "v2", "pods") | ("GET", "v2", "pods", "::status"):
-                return json_response([])
             case "GET", "v2", "apps":
                 return json_response({"apps": list_apps(scheduler, request.query())})
             case "POST", "v2", "apps":
@@ -318,7 +366,7 @@ class Marathon(Service[AppScheduler]):
             case "POST", "v2", "tasks", "delete":
                 return kill_by_ids(scheduler, request)
             case "GET", "v2", "deployments":
-                return json_response(list(scheduler.deployments.values()))
+                return json_response(deployment_views(scheduler))
             case "DELETE", "v2", "deployments", deployment_id:
                 return cancel_deployment(scheduler, request, deployment_id)
         raise ApiError(404, "HTTP 404 Not Found")

@@ -7,6 +7,12 @@ from typing import NamedTuple
 from .driver import Json
 
 SCALARS = ("cpus", "mem", "disk", "gpus")
+SHORTAGES = {
+    "cpus": "InsufficientCpus",
+    "mem": "InsufficientMemory",
+    "disk": "InsufficientDisk",
+    "gpus": "InsufficientGpus",
+}
 FRAMEWORK_LABEL, INSTANCE_LABEL = "marathon_framework_id", "marathon_task_id"
 
 
@@ -21,6 +27,7 @@ class TaskSpec(NamedTuple):
     version: str = ""
     ports: Sequence[int] = ()  # 0 is any port
     roles: Sequence[str] = ("*",)
+    health_check: Json | None = None
 
 
 class Allocation(NamedTuple):
@@ -35,8 +42,18 @@ class Offer:
         self.id: Json = offer["id"]
         self.agent_id: str = offer["agent_id"]["value"]
         self.hostname: str = offer["hostname"]
+        self.attributes = _attributes(offer)
+        self._unavailability: Json | None = offer.get("unavailability")
         self._resources: list[Json] = offer.get("resources", [])
         self._used_ports: set[int] = set()
+
+    def is_in_maintenance(self, now: float) -> bool:
+        """As Marathon's Availability with draining_seconds 0, which DC/OS does not change."""
+        if not self._unavailability:
+            return False
+        elapsed = now * 1e9 - int(self._unavailability["start"]["nanoseconds"])
+        duration = self._unavailability.get("duration")
+        return elapsed > 0 and (duration is None or elapsed <= int(duration["nanoseconds"]))
 
     def reservations(self, framework_id: str | None) -> dict[str, list[Json]]:
         """The resources that this Marathon has reserved, by instance id."""
@@ -68,15 +85,27 @@ class Offer:
     def remove(self, resources: list[Json]) -> None:
         self._resources = [one for one in self._resources if one not in resources]
 
-    def allocate(self, spec: TaskSpec) -> Allocation | None:
-        """Takes the task's resources out of the offer, or nothing if it does not fit."""
-        usable = [
+    def usable(self, spec: TaskSpec) -> list[Json]:
+        return [
             one
             for one in self._resources
             if one.get("role", "*") in spec.roles
             and "disk" not in one
             and INSTANCE_LABEL not in _labels(one)
         ]
+
+    def shortage(self, spec: TaskSpec) -> str | None:
+        """Marathon's name for the first scalar that does not suffice."""
+        usable = self.usable(spec)
+        for name in SCALARS:
+            amounts = (one["scalar"]["value"] for one in usable if one["name"] == name)
+            if max(amounts, default=0) < spec.run[name]:
+                return SHORTAGES[name]
+        return None
+
+    def allocate(self, spec: TaskSpec) -> Allocation | None:
+        """Takes the task's resources out of the offer, or nothing if it does not fit."""
+        usable = self.usable(spec)
         scalars = []
         for name in SCALARS:
             if amount := spec.run[name]:
@@ -110,6 +139,16 @@ class Offer:
         return Allocation(parts, list(ports))
 
 
+def _attributes(offer: Json) -> dict[str, str]:
+    found = {}
+    for one in offer.get("attributes", []):
+        if "text" in one:
+            found[one["name"]] = one["text"]["value"]
+        elif "scalar" in one:
+            found[one["name"]] = f"{one['scalar']['value']:.3f}".rstrip("0").rstrip(".")
+    return found
+
+
 def _labels(resource: Json) -> dict[str, str]:
     labels = resource.get("reservation", {}).get("labels", {}).get("labels", [])
     return {one["key"]: one.get("value", "") for one in labels}
@@ -137,6 +176,8 @@ def task_info(task_id: str, spec: TaskSpec, offer: Offer, allocation: Allocation
         "resources": allocation.resources,
         "command": command,
     }
+    if spec.health_check:
+        info["health_check"] = spec.health_check
     if run.get("labels"):
         info["labels"] = {"labels": _pairs("key", run["labels"])}
     if (seconds := run.get("taskKillGracePeriodSeconds")) is not None:

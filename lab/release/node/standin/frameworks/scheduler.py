@@ -6,18 +6,18 @@ import json
 import threading
 import time
 from collections.abc import Iterator
-from typing import NoReturn, TypedDict
+from typing import NoReturn, NotRequired, TypedDict
 
 from .. import node, zookeeper
 from .driver import Driver, Json
 from .offers import Allocation, Offer, TaskSpec, task_info
 
 STAGING, STARTING, RUNNING = "TASK_STAGING", "TASK_STARTING", "TASK_RUNNING"
-FINISHED, UNREACHABLE = "TASK_FINISHED", "TASK_UNREACHABLE"
+KILLING, FINISHED, UNREACHABLE = "TASK_KILLING", "TASK_FINISHED", "TASK_UNREACHABLE"
 # Every other state ends a task here. That includes TASK_UNREACHABLE, as with Marathon's default
 # unreachableStrategy: the task is replaced at once, and killed if its agent comes back.
 # Scheduler.waits_for() makes exceptions.
-ACTIVE_STATES = (STAGING, STARTING, RUNNING, "TASK_KILLING")
+ACTIVE_STATES = (STAGING, STARTING, RUNNING, KILLING)
 # Marathon's TaskConditionMapping. An agent is removed when it unregisters or gets a new ID.
 MIGHT_COME_BACK = ("REASON_RECONCILIATION", "REASON_AGENT_DISCONNECTED", "REASON_AGENT_REMOVED")
 FAILOVER_SECONDS = 7 * 24 * 3600  # Marathon's default
@@ -36,6 +36,11 @@ class Task(TypedDict):
     staged_at: float
     started_at: float | None
     killed: bool
+    # Data in ZooKeeper and in backups may lack these.
+    attributes: NotRequired[dict[str, str]]  # of its agent
+    healthy: NotRequired[bool | None]  # in the latest status
+    since: NotRequired[float]  # the last change of `state` or `healthy`
+    keeps_place: NotRequired[bool]  # it was killed, but counts as an instance until it ends
 
 
 class Scheduler(abc.ABC):
@@ -68,8 +73,14 @@ class Scheduler(abc.ABC):
     def converge(self) -> float | None:
         """Acts on the current state. Returns the Unix time at which to be called again, if any."""
 
-    def may_place(self, spec: TaskSpec, hostname: str) -> bool:
+    def may_place(self, spec: TaskSpec, offer: Offer) -> bool:
         return True
+
+    def new_task_id(self, spec: TaskSpec) -> str:
+        return f"{spec.id_prefix}.{node.new_id()}"
+
+    def task_updated(self, task: Task) -> None:  # noqa: B027
+        """Called for each status that is news, before task_ended()."""
 
     def waits_for(self, task: Task) -> bool:
         """Whether the task is kept while it is unreachable."""
@@ -88,8 +99,8 @@ class Scheduler(abc.ABC):
 
     def place(self, spec: TaskSpec, offer: Offer) -> list[Json]:
         """The operations that this offer allows for a pending task."""
-        if self.may_place(spec, offer.hostname) and (allocation := offer.allocate(spec)):
-            return [self.launch(f"{spec.id_prefix}.{node.new_id()}", spec, offer, allocation)]
+        if self.may_place(spec, offer) and (allocation := offer.allocate(spec)):
+            return [self.launch(self.new_task_id(spec), spec, offer, allocation)]
         return []
 
     def launch(self, task_id: str, spec: TaskSpec, offer: Offer, allocation: Allocation) -> Json:
@@ -105,6 +116,7 @@ class Scheduler(abc.ABC):
             staged_at=time.time(),
             started_at=None,
             killed=False,
+            attributes=offer.attributes,
         )
         info = task_info(task_id, spec, offer, allocation)
         return {"type": "LAUNCH", "launch": {"task_infos": [info]}}
@@ -118,7 +130,7 @@ class Scheduler(abc.ABC):
         return [task for task in self.tasks.values() if task["owner"] == owner]
 
     def kill(self, task: Task) -> None:
-        task["killed"] = True
+        task["killed"], task["keeps_place"] = True, False
         self._call("KILL", _reference(task))
 
     def run(self) -> NoReturn:
@@ -174,6 +186,10 @@ class Scheduler(abc.ABC):
         return info | ({"id": {"value": self.framework_id}} if self.framework_id else {})
 
     def _handle(self, event: Json) -> None:
+        """Like Marathon, leaves inverse offers unanswered, and ignores rescinded offers.
+
+        Mesos reports a task that was launched on a rescinded offer as dropped.
+        """
         with self.transaction():
             match event["type"]:
                 case "SUBSCRIBED":
@@ -204,7 +220,7 @@ class Scheduler(abc.ABC):
             self._call("RECONCILE", {"tasks": [_reference(task) for task in unsure]})
         for task in tasks:
             if task["killed"]:
-                self.kill(task)
+                self._call("KILL", _reference(task))
 
     def _on_heartbeat(self) -> None:
         self._heartbeats += 1
@@ -243,7 +259,12 @@ class Scheduler(abc.ABC):
             return
         if state != task["state"]:
             node.log(f"Task {task_id}: {state} {status.get('message', '')}".rstrip())
-        task["state"] = state
+        has_changed = (state, status.get("healthy")) != (task["state"], task.get("healthy"))
+        if has_changed:
+            task["state"], task["healthy"] = state, status.get("healthy")
+            task["since"] = time.time()
+        if has_changed or "uuid" in status:
+            self.task_updated(task)
         if state == RUNNING and not task["started_at"]:
             task["started_at"] = time.time()
         if state not in ACTIVE_STATES and not (state == UNREACHABLE and self.waits_for(task)):

@@ -1,7 +1,7 @@
 """Marathon's local persistent volumes: their definition, and the operations on offers."""
 
 import re
-from typing import TypedDict
+from typing import NotRequired, TypedDict
 
 from .driver import Json
 from .offers import FRAMEWORK_LABEL, INSTANCE_LABEL
@@ -23,6 +23,7 @@ class Instance(TypedDict):
     owner: str
     host: str
     agent_id: str
+    attributes: NotRequired[dict[str, str]]
     ports: list[int]
     volume_ids: list[str]  # empty once the instance has abandoned its reservation
     reserved_at: float
