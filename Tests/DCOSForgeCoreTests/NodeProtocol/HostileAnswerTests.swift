@@ -83,7 +83,7 @@ import Testing
       // run on only one master at a time.
       let most =
         switch sample.task {
-        case .ask(.workloads, _), .listAgents(_, only: nil): 90 << 20
+        case .ask(.workloads, _), .ask(.apps, _), .listAgents(_, only: nil): 90 << 20
         default: 9 << 20
         }
       #expect(sample.task.outputLimit <= most)

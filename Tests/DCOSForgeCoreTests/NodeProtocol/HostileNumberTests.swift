@@ -179,6 +179,15 @@ import Testing
             url: services.url,
             text: #"{"tasks":[{"id":"db.1","appId":"/db","localVolumes":[{"persistenceId":"v"}]}]}"#
           ), pods: HTTPResult(url: services.url, text: "[]"))),
+      Sample(
+        task: .killReplica(path: "/v2/apps/a/tasks/a.1", at: node.address), node: node,
+        output: KillReport.text(HTTPResult(http: 404, url: services.url))),
+      Sample(
+        task: .probePorts([NodePort(node.address, 80)]), node: node,
+        output: PortsReport(open: [NodePort(node.address, 80)]).text),
+      Sample(
+        task: .runCommand(.init("false", on: node, of: Samples.spec)), node: node,
+        output: ScriptReport(.failed, status: 3, output: "no").text),
       Sample(task: .seal, node: node, output: SealReport.text),
       Sample(
         task: .runScript(Samples.script("false")), node: node,
@@ -223,6 +232,10 @@ import Testing
     case .awaitCloudInit: return clean(try CloudInitReport(result, on: node).warnings)
     case .runScript(let script):
       return shown(try ScriptReport(result, on: name).failure(of: script, on: name))
+    case .runCommand:
+      return shown(try ScriptReport(result, on: name).failure(ofOption: "--run", on: name))
+    case .killReplica: return clean([try KillReport(result, on: name).rejection ?? ""])
+    case .probePorts(let ports): _ = try PortsReport(result, asked: ports, on: name)
     case .facts: return plan(try FactsReport(result, on: name))
     case .configureTime: _ = try TimeReport(result, on: name)
     case .clock: _ = try ClockRecord(result, on: name).isGood
@@ -349,6 +362,10 @@ import Testing
         + CapacityText(Samples.spec, listing.agents).lines
         + [try ServiceListingRecord(Samples.spec, listing).prettyJSON().escaped]
     case .deployments: return clean(try DeploymentsReport(result, on: node).apps)
+    case .apps: return clean(try AppsReport(result, on: node).apps.compactMap(\.waitReason))
+    case .maintenance:
+      _ = try MaintenanceSchedule(result, on: node).update
+      return []
     case .workloads: return clean(ExportText(try Workloads(result, on: node), directory: "x").lines)
     case .settings:
       let settings = try MesosSettings(result, on: node)

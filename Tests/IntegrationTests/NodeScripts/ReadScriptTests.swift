@@ -202,6 +202,8 @@ import Testing
       case .services: _ = try ServicesReport(result, on: master)
       case .marathon: _ = try MarathonReport(result, on: master)
       case .deployments: _ = try DeploymentsReport(result, on: master)
+      case .apps: _ = try AppsReport(result, on: master)
+      case .maintenance: _ = try MaintenanceSchedule(result, on: master)
       case .workloads: _ = try Workloads(result, on: master)
       case .settings: _ = try MesosSettings(result, on: master)
       case .agentState: _ = try AgentStateReport(result, on: master)

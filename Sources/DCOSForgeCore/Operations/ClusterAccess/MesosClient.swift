@@ -1,6 +1,8 @@
+import Algorithms
 package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
+import ForgeSupport
 
 /// A client of Mesos and Marathon that runs `curl` on a node over SSH. A master forwards each
 /// request to the leader.
@@ -8,6 +10,7 @@ package struct MesosClient: Sendable {
   private let masters: [NodeSpec]
   private let connections: NodeConnections
   private let agentLists = AgentListCache()
+  private let lastResponder = Locked(0)
 
   package init(_ spec: ClusterSpec, connections: NodeConnections) {
     masters = spec.nodes(.master)
@@ -49,14 +52,91 @@ package struct MesosClient: Sendable {
 
   /// Returns the IDs of the apps that Marathon is deploying.
   package func deployments() async throws(ForgeError) -> [String] {
-    for master in masters.dropLast() {
-      if let apps = try? await deployments(via: master) { return apps }
+    try await throughAnyMaster { (master) async throws(ForgeError) in
+      try DeploymentsReport(try await query(.deployments, on: master), on: master).apps
     }
-    return try await deployments(via: masters[masters.count - 1])
   }
 
-  private func deployments(via master: NodeSpec) async throws(ForgeError) -> [String] {
-    try DeploymentsReport(try await query(.deployments, on: master), on: master).apps
+  /// Returns Marathon's apps and pods, through the first master that has them. The masters are
+  /// asked in turn, because the response is large.
+  package func apps() async throws(ForgeError) -> AppsReport {
+    try await throughAnyMaster { (master) async throws(ForgeError) in try await apps(via: master) }
+  }
+
+  private func apps(via master: NodeSpec) async throws(ForgeError) -> AppsReport {
+    let timeout = max(.seconds(60), connections.queryTimeout)
+    var report = try AppsReport(try await query(.apps, on: master, timeout: timeout), on: master)
+    guard
+      report.apps.contains(where: {
+        $0.replicas.contains { $0.agentID != nil && $0.address == nil }
+      })
+    else { return report }
+    let list = try await agents(via: master)
+    guard let agents = list.agents else {
+      throw ForgeError(.step, "cannot list the agents", observed: list.source, disposition: .retry)
+    }
+    let hosts = Dictionary(agents.map { ($0.id, $0.hostname) }) { first, _ in first }
+    for index in report.apps.indices {
+      for (place, replica) in report.apps[index].replicas.enumerated() where replica.address == nil
+      {
+        report.apps[index].replicas[place].address = hosts[replica.agentID ?? ""].flatMap {
+          IPv4Address($0)
+        }
+      }
+    }
+    return report
+  }
+
+  /// Returns the apps that are `wanted`, with their replicas judged by their ports too.
+  package func judgedApps(where wanted: (MarathonApp) -> Bool) async throws(ForgeError)
+    -> [MarathonApp]
+  {
+    try await throughAnyMaster { (master) async throws(ForgeError) in
+      var apps = try await apps(via: master).apps.filter(wanted)
+      let ports = Array(apps.flatMap(\.portsToProbe).uniqued())
+      guard !ports.isEmpty else { return apps }
+      let timeout = connections.queryTimeout + .milliseconds(20) * ports.count
+      let result = try await run(.probePorts(ports), on: master, timeout: timeout)
+      let open = try PortsReport(result, asked: ports, on: master.name).open
+      for index in apps.indices { apps[index].judge(openPorts: open) }
+      return apps
+    }
+  }
+
+  /// Asks Marathon to kill the replica with this ``MarathonApp/killPath(of:)``.
+  package func kill(_ path: String) async throws(ForgeError) {
+    try await throughAnyMaster { (master) async throws(ForgeError) in
+      let result = try await run(.killReplica(path: path, at: master.address), on: master)
+      guard let rejection = try KillReport(result, on: master.name).rejection else { return }
+      throw ForgeError(
+        .step, "Marathon did not kill a task", on: "\(master.name)", observed: rejection,
+        disposition: .retry)
+    }
+  }
+
+  package func maintenanceSchedule(via master: NodeSpec) async throws(ForgeError)
+    -> MaintenanceSchedule
+  {
+    try MaintenanceSchedule(try await query(.maintenance, on: master), on: master)
+  }
+
+  /// Tries the masters in turn, beginning with the one that last succeeded.
+  package func throughAnyMaster<Value>(_ body: (NodeSpec) async throws(ForgeError) -> Value)
+    async throws(ForgeError) -> Value
+  {
+    var errors: [ForgeError] = []
+    let first = lastResponder.withLock(\.self)
+    for round in first..<first + masters.count {
+      do throws(ForgeError) {
+        let value = try await body(master(inRound: round))
+        lastResponder.withLock { $0 = round % masters.count }
+        return value
+      } catch {
+        guard error.category != .interrupted else { throw error }
+        errors.append(error)
+      }
+    }
+    throw Self.combined(errors)
   }
 
   /// Returns Marathon's instances with persistent volumes, after asking it to forget those in
@@ -135,6 +215,13 @@ package struct MesosClient: Sendable {
 
   package func state(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport {
     try AgentStateReport(await query(.agentState, on: agent), on: agent)
+  }
+
+  /// Returns the agent's state as a master gets it, which needs no login to the agent.
+  package func state(of agent: NodeSpec, via master: NodeSpec) async throws(ForgeError)
+    -> AgentStateReport
+  {
+    try AgentStateReport(await run(.ask(.agentState, at: agent.address), on: master), on: agent)
   }
 
   private func query(

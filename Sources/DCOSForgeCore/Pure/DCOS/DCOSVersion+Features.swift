@@ -35,6 +35,10 @@ extension DCOSVersion {
     self >= DCOSVersion(1, 13, 4) || (major, minor) == (1, 12) && patch >= 5
   }
 
+  /// Whether Marathon declines the offers of an agent in a maintenance window. That is the default
+  /// from Marathon 1.7 on, and DC/OS 1.11 leaves it off.
+  package var honorsMaintenance: Bool { self >= DCOSVersion(1, 12, 0) }
+
   /// Whether the Mesos master can drain agents itself (Mesos 1.9).
   package var drainsAgents: Bool { self >= DCOSVersion(2, 0, 0) }
 

@@ -16,6 +16,8 @@ package enum NodeTask: Hashable, Sendable {
   case prepare(Preparation)
   /// A detached run of one of the operator's scripts, unless it has already succeeded on the node.
   case runScript(OperatorScript)
+  /// A detached run of the operator's command line, which prints a ``ScriptReport``.
+  case runCommand(OperatorCommandLine)
   /// A run of an ip-detect script with an empty environment, as DC/OS would run it.
   case detectIP(script: String)
   /// A check that the nodes respond, even to packets as large as those of DC/OS's overlay network.
@@ -76,6 +78,9 @@ package enum NodeTask: Hashable, Sendable {
   case trial(TrialRequest)
   /// A request to Marathon to forget these instances and their volumes, and to list the rest.
   case releaseInstances([ResidentInstance], at: IPv4Address)
+  /// A request to Marathon to kill the replica with this ``MarathonApp/killPath(of:)``.
+  case killReplica(path: String, at: IPv4Address)
+  case probePorts([NodePort])
   /// A query of the cluster's HTTP APIs through this node's own address.
   case ask(ClusterQuery, at: IPv4Address)
   /// The removal of the machine's identity, which makes its disk a template for other VMs and
@@ -107,7 +112,7 @@ extension NodeTask {
     switch self {
     case .ask(.workloads, _): Workloads.byteLimit / 3 * 4 + Self.smallOutputLimit
     // This allows for a 64 MiB response from Mesos after its quotes are escaped.
-    case .listAgents(_, only: nil): 80 << 20
+    case .listAgents(_, only: nil), .ask(.apps, _): 80 << 20
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
       .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim,
       .inspectServed, .setUpDisks, .stepClock, .repairZooKeeper, .repairMesos, .setAttributes:
@@ -118,7 +123,8 @@ extension NodeTask {
       .ask, .describe, .trial, .releaseInstances:
       Self.largeOutputLimit
     case .readPackages(let request): request.outputLimit
-    case .restartUnits: Self.smallOutputLimit
+    case .restartUnits, .killReplica, .runCommand: Self.smallOutputLimit
+    case .probePorts: Self.largeOutputLimit
     case .setKeys, .setResolvers, .stagePackages, .lease, .rerunUnits: Self.smallOutputLimit
     case .setFilter, .setHostKey: Self.smallOutputLimit
     case .readLogs, .readTaskOutput: 2 * LogRequest.byteLimit + Self.smallOutputLimit
@@ -141,6 +147,7 @@ extension NodeTask {
     case .clock: NodeScript.clock
     case .prepare(let preparation): NodeScript.prepare(preparation)
     case .runScript(let script): NodeScript.runScript(script)
+    case .runCommand(let command): NodeScript.runCommand(command)
     case .detectIP(let script): NodeScript.detectIP(script)
     case .reachPeers(let peers): NodeScript.reachPeers(peers)
     case .checksum(let path): NodeScript(command: ChecksumReport.command(for: path))
@@ -176,6 +183,8 @@ extension NodeTask {
     case .trial(let request): request.script
     case .releaseInstances(let instances, let address):
       NodeScript.releaseInstances(instances, at: address)
+    case .killReplica(let path, let address): NodeScript.killReplica(path, at: address)
+    case .probePorts(let ports): NodeScript.probePorts(ports)
     case .ask(let question, let address): NodeScript.ask(question, address)
     case .setKeys(let account, let edit): NodeScript.setKeys(account, edit)
     case .setHostKey(let line): NodeScript.setHostKey(line)

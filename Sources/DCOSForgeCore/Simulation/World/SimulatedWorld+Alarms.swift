@@ -13,6 +13,7 @@ extension SimulatedWorld {
     case .losesPower(let name): losePower(name)
     case .drainEnds(let agent): endDrain(agent)
     case .deploysApp(let agent): deployApp(on: agent)
+    case .launchesReplicas: launchReplicas()
     default:
       guard let disk = alarm.disk, let node = machines[disk], node.exists, node.isUp,
         node.boots == alarm.boot
@@ -36,7 +37,8 @@ extension SimulatedWorld {
     case .exhibitorPolls(let started): pollExhibitor(disk, started: started)
     case .registers: register(disk)
     case .follows(let round): follow(disk, round: round)
-    case .election, .mesosElection, .flaps, .secondLeaderEnds, .losesPower, .drainEnds, .deploysApp:
+    case .election, .mesosElection, .flaps, .secondLeaderEnds, .losesPower, .drainEnds, .deploysApp,
+      .launchesReplicas:
       break
     }
   }
@@ -165,6 +167,7 @@ extension SimulatedWorld {
         ensemble.disconnected.remove(address)
       }
     }
+    scheduleLaunches(after: Self.pingTimeout)
     interruptInstallation(disk)
   }
 }

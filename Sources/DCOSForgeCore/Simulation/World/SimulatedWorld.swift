@@ -96,6 +96,7 @@ package struct SimulatedWorld: Sendable {
       case election(round: Int), follows(round: Int), mesosElection(round: Int)
       case secondLeaderEnds, flaps(round: Int)
       case losesPower(NodeName), drainEnds(IPv4Address), deploysApp(NodeName)
+      case launchesReplicas
     }
 
     var moment: Moment
@@ -269,6 +270,7 @@ package struct SimulatedWorld: Sendable {
     trace.append(event)
     journal += journalLines(event)
     digest.combine(event.description)
+    recordServingReplicas()
     for observer in observers {
       if let text = observer(event, self), violation == nil {
         violation = "\(event): \(text)"

@@ -158,7 +158,7 @@ struct AgentTransition {
 
   private func losses(of call: OperatorCall) -> [Loss.Key] {
     switch call {
-    case .reactivate, .update: []
+    case .deactivate, .reactivate, .update: []
     case .drain: [Loss.Key(.interrupt, .tasks, of: agent)]
     case .markGone: [Loss.Key(.markGone, .agent, of: agent)]
     }

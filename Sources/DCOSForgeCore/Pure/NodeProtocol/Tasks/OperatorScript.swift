@@ -18,12 +18,18 @@ package struct OperatorScript: Hashable, Sendable {
     name = script.name
     self.content = content
     digest = SHA256Sum(hashing: Array("\(script.phase.rawValue)\0\(content)".utf8)).description
-    environment = [
-      "DCOSFORGE_CLUSTER=\(spec.name)", "DCOSFORGE_NODE=\(node.name)",
-      "DCOSFORGE_ROLE=\(node.role.rawValue)", "DCOSFORGE_ADDRESS=\(node.address)",
-    ]
+    environment = spec.scriptEnvironment(on: node)
     self.preparation = preparation
     isImported = spec.imported != nil
+  }
+}
+
+extension ClusterSpec {
+  func scriptEnvironment(on node: NodeSpec) -> [String] {
+    [
+      "DCOSFORGE_CLUSTER=\(name)", "DCOSFORGE_NODE=\(node.name)",
+      "DCOSFORGE_ROLE=\(node.role.rawValue)", "DCOSFORGE_ADDRESS=\(node.address)",
+    ]
   }
 }
 
@@ -72,15 +78,28 @@ package struct ScriptReport: Hashable, Codable, Sendable {
   }
 
   package func failure(of script: OperatorScript, on node: NodeName) -> ForgeError? {
+    failure(
+      of: "script \(script.name)", on: node, log: "dcosforge-script.log",
+      next: .edit("fix the script and run \(dcosforge: "up") again"))
+  }
+
+  /// Returns the error of ``NodeTask/runCommand(_:)`` for the command of this option.
+  package func failure(ofOption option: String, on node: NodeName) -> ForgeError? {
+    failure(
+      of: "the command of \(option)", on: node, log: "dcosforge-command.log",
+      next: .retry("fix the cause, then run the command again"))
+  }
+
+  private func failure(of what: String, on node: NodeName, log: String, next: Remedy)
+    -> ForgeError?
+  {
     guard state == .failed else { return nil }
     let ending = status.map { "exited with status \($0.wrappedValue)" } ?? "was killed"
     return ForgeError(
-      .step, "script \(script.name) \(ending)", on: node.description,
-      observed: ReportText.tail(output),
+      .step, "\(what) \(ending)", on: node.description, observed: ReportText.tail(output),
       next: [
-        .edit("fix the script and run \(dcosforge: "up") again"),
-        .run(
-          .exec("cat /var/lib/dcosforge/dcosforge-script.log", on: node), to: "see its full output"),
+        next,
+        .run(.exec(["cat", "/var/lib/dcosforge/\(log)"], on: node), to: "see its full output"),
       ])
   }
 

@@ -32,6 +32,10 @@ package struct SimulatedEnsemble: Sendable {
   var silentSince: [IPv4Address: Moment] = [:]
 
   package internal(set) var drained: Set<IPv4Address> = []
+  /// The agents in `drained` that are only deactivated, and so keep their tasks.
+  var deactivated: Set<IPv4Address> = []
+  /// The maintenance schedule, as JSON.
+  var windows = "{}"
   /// The drained agents that are still in Mesos's `DRAINING` state.
   var draining: Set<IPv4Address> = []
   /// Each agent that Mesos has admitted, by ID: its system disk and the counter in that ID. An
@@ -232,7 +236,7 @@ extension SimulatedWorld {
     }
     guard let node = machines[disk], let address = node.address, node.isUp,
       node.installedRole?.isAgent == true, let leader = ensemble.mesosLeader,
-      !ensemble.registered.contains(address), !node.isGone, !node.isFenced,
+      !ensemble.registered.contains(address), !node.isGone, !node.isFenced, !node.isHeld,
       !node.attributes.isIncompatible, node.failedMounts.isEmpty,
       !faults.contains(.neverRegisters(node.name))
     else { return }
@@ -252,6 +256,7 @@ extension SimulatedWorld {
     if !node.hasRegistered {
       ensemble.drained.remove(address)
       ensemble.draining.remove(address)
+      ensemble.deactivated.remove(address)
     }
     // The master removes the previous agent that had this address (`Master::_registerSlave`).
     if !node.hasRegistered, highest >= 0 { ensemble.admitted[agentID(address)] = nil }
@@ -262,6 +267,7 @@ extension SimulatedWorld {
     ensemble.admitted[agentID(address)] = (disk, number)
     emit(.registered(node.name))
     launchResidentApps()
+    scheduleLaunches()
     schedule(.settles, within: timings.settling, disk: disk)
   }
 

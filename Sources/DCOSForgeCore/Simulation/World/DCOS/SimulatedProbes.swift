@@ -10,6 +10,7 @@ struct SimulatedProbes: Hashable {
   private var listeners: [Int] = []
   private var ages = ""
   private var listed: [IPv4Address] = []
+  private var deactivated: Set<IPv4Address> = []
   /// The agents on which the Mesos leader reports tasks that failed at `minute`.
   private var failing: [IPv4Address] = []
   private var minute: Int64 = 0
@@ -18,7 +19,7 @@ struct SimulatedProbes: Hashable {
 
   init(of node: SimulatedNode, asked request: HealthRequest, in world: SimulatedWorld) {
     leadsMesos = node.address == world.ensemble.mesosLeader
-    if leadsMesos { listed = world.ensemble.registered }
+    if leadsMesos { (listed, deactivated) = (world.ensemble.registered, world.ensemble.drained) }
     for case .executorsFail(let name) in world.faults where leadsMesos {
       failing += [world.node(name)?.address].compactMap(\.self)
       minute = (VirtualClock.calendarStart + world.now.sinceStart.wholeMilliseconds) / 60_000
@@ -70,7 +71,9 @@ struct SimulatedProbes: Hashable {
   }
 
   var summary: String {
-    let agents = listed.map { #"{"id":"S-\#($0)","pid":"slave(1)@\#($0):5051"}"# }
+    let agents = listed.map {
+      #"{"id":"S-\#($0)","pid":"slave(1)@\#($0):5051","deactivated":\#(deactivated.contains($0))}"#
+    }
     let frameworks = ["marathon", "metronome"].map {
       #"{"id":"F-\#($0)","name":"\#($0)","active":true,"connected":true}"#
     }

@@ -9,7 +9,18 @@ extension SimulatedWorld {
     var reading: HTTPResult
   }
 
-  func answer(_ question: ClusterQuery, _ node: SimulatedNode) -> CommandResult {
+  func answer(_ question: ClusterQuery, at address: IPv4Address, _ asker: SimulatedNode)
+    -> CommandResult
+  {
+    var node = asker
+    if question == .agentState, asker.installedRole == .master {
+      guard let agent = disk(at: address).flatMap({ machines[$0] }),
+        reaches(from: asker, to: agent, port: 5051)
+      else {
+        return Self.printed(ClusterQuery.text([(.agent, HTTPResult(status: 28, http: 0, url: ""))]))
+      }
+      node = agent
+    }
     let answers = question.requests.map { request in
       let url = "http://\(node.address?.description ?? ""):\(request.port)\(request.path)"
       return Answer(kind: request.kind, reading: answer(to: request.kind, url, node))
@@ -34,7 +45,12 @@ extension SimulatedWorld {
     case .hosts:
       let hosts = ensemble.members.map { #"{"host":"master.mesos.","ip":"\#($0)"}"# }
       return HTTPResult(url: url, text: "[\(hosts.joined(separator: ","))]")
-    case .quota, .weights, .maintenance:
+    case .maintenance:
+      return api(through: node) { _ in
+        (200, #"{"get_maintenance_schedule":{"schedule":\#(ensemble.windows)}}"#)
+      }
+    case .appStatus, .podStatus, .queue: return appListing(kind, url, node)
+    case .quota, .weights:
       return api(through: node) { _ in (200, #"{"get_weights":{}}"#) }
     case .deployments: return deployments(url, node)
     case .apps, .pods, .groups, .jobs: return definitions(kind, url, node)
@@ -69,20 +85,29 @@ extension SimulatedWorld {
     return HTTPResult(url: url, text: Data(body.utf8).base64EncodedString())
   }
 
+  func runsMesosAgent(_ node: SimulatedNode) -> Bool {
+    node.installedRole?.isAgent == true && node.isListening && !node.isHalfUpgraded && !node.isHeld
+      && !faults.contains(.componentFails(node.name, .mesosAgent))
+      && !node.attributes.isIncompatible
+  }
+
   private func agent(_ url: String, _ node: SimulatedNode) -> HTTPResult {
     // An agent responds even if it is not registered with a master.
-    guard let address = node.address, node.installedRole?.isAgent == true, !node.isHalfUpgraded,
-      !faults.contains(.componentFails(node.name, .mesosAgent)), !node.attributes.isIncompatible
-    else {
-      return HTTPResult(status: 7, http: 0, url: url, error: "Connection refused")
-    }
+    guard let address = node.address, runsMesosAgent(node) else { return Self.refused(url) }
     let id = node.hasRegistered ? agentID(address) : ""
     let task =
-      ensemble.drained.contains(address)
+      isEmptied(address) || marathon.idleAgents.contains(address)
       ? "" : #"{"id":"task-\#(node.taskNumber)-of-\#(node.name)","state":"TASK_RUNNING"}"#
+    let replicas = marathon.replicated.flatMap { name, app in
+      app.replicas.filter { $0.address == address && runs($0) }.map {
+        #"{"id":"\#(name).\#($0.launch)","name":"\#(name)","state":"TASK_RUNNING"}"#
+      }
+    }.sorted()
     return HTTPResult(
       url: url,
-      text: #"{"id":"\#(id)","frameworks":[{"executors":[{"tasks":[\#(task)]}]}],"#
+      text: #"{"id":"\#(id)","frameworks":["#
+        + #"{"name":"batch","executors":[{"tasks":[\#(task)]}]},"#
+        + #"{"name":"marathon","executors":[{"tasks":[\#(replicas.joined(separator: ","))]}]}],"#
         + #""start_time":\#(Self.agentStartTime),"#
         + #""flags":{"attributes":"\#(node.attributes.running.configured)","#
         + #""reconfiguration_policy":"additive"},"#

@@ -15,6 +15,9 @@ struct SimulatedMarathon: Sendable {
   }
 
   var apps: [String: App] = [:]
+  /// The apps and pods whose replicas are simulated, by name.
+  var replicated: [String: SimulatedApp] = [:]
+  var launchCount = 0
   /// The apps that have a persistent volume, by name.
   var residents: [String: ResidentApp] = [:]
   /// The number of persistent volumes ever created, which makes each ID unique.
@@ -27,6 +30,8 @@ struct SimulatedMarathon: Sendable {
   /// The HTTP status codes with which the next requests fail, in order.
   var errors: [Int] = []
   var fullAgents: Set<IPv4Address> = []
+  /// The agents without the task of another framework that every other agent runs.
+  var idleAgents: Set<IPv4Address> = []
   /// The agents whose CPUs are all reserved for the role `kafka`.
   var reservedAgents: Set<IPv4Address> = []
   /// The agents whose offers Mesos silently withholds, as it does to enforce a quota.
@@ -111,7 +116,7 @@ extension SimulatedWorld {
     guard let agent = trialAgent(app.hostname), let address = agent.address,
       ensemble.registered.contains(address), !ensemble.drained.contains(address),
       !marathon.fullAgents.contains(address), !marathon.unoffered.contains(address),
-      !faults.contains(.schedulerDisconnected)
+      !faults.contains(.schedulerDisconnected), !isInMaintenance(address)
     else { return head + "[]}" }
     let isDue = now.since(app.created) >= .seconds(1)
     if isDue, faults.contains(.executorsFail(agent.name)) {

@@ -12,7 +12,7 @@ extension SimulatedWorld {
   /// The time that a new leader waits for agents to register again (`agent_reregister_timeout`).
   private static let reregistration = Duration.seconds(600)
   /// The time after which a leader declares a silent agent unreachable: 20 pings of 15 s.
-  private static let pingTimeout = Duration.seconds(300)
+  static let pingTimeout = Duration.seconds(300)
 
   /// Every agent's start, in Unix seconds. It matters only whether a registration is before it.
   static let agentStartTime = 1_800_000_000
@@ -97,6 +97,10 @@ extension SimulatedWorld {
     !ensemble.drained.contains(agent) && !ensemble.disconnected.contains(agent)
   }
 
+  func isEmptied(_ agent: IPv4Address) -> Bool {
+    ensemble.drained.contains(agent) && !ensemble.deactivated.contains(agent)
+  }
+
   private func canDrain(_ agent: IPv4Address) -> Bool {
     let node = disk(at: agent).flatMap { machines[$0] }
     return node.flatMap { DCOSVersion(release(of: $0)) }?.drainsAgents == true
@@ -127,7 +131,7 @@ extension SimulatedWorld {
       return """
         {"id":"\(agentID(agent))","hostname":"\(agent)","registered_time":\(registered),\
         "active":\(isActive(agent) && pinged.isEmpty),"deactivated":\(isDeactivated),\
-        \(isDeactivated ? #""drain_info":{"state":"\#(state)"},"# : "")\
+        \(isEmptied(agent) ? #""drain_info":{"state":"\#(state)"},"# : "")\
         "capabilities":[\(canDrain(agent) ? #""AGENT_DRAINING""# : "")],\
         \(marathon.usage(of: agent, reserved: reserved)),"resources":{"cpus":2,"mem":6000}}
         """
@@ -176,7 +180,17 @@ extension SimulatedWorld {
       agentID($0) == call.agent && isStillPinged($0)
     }
     switch (call, agent) {
-    case (.update, _): break
+    case (.update(let body), _):
+      guard let schedule = body.firstMatch(of: #/"schedule":(.*)\}\}$/#)?.1 else { break }
+      let machines = schedule.matches(of: #/"ip":"[^"]*"/#).map(\.0)
+      guard Set(machines).count == machines.count else {
+        return (400, "Machine appears more than once in the schedule")
+      }
+      ensemble.windows = machines.isEmpty ? "{}" : String(schedule)
+    case (.deactivate, let agent?):
+      guard canDrain(agent) else { return (400, "Failed to parse body into Call") }
+      if ensemble.drained.insert(agent).inserted { ensemble.deactivated.insert(agent) }
+      if let name = name(at: agent) { change(.changed(name, "deactivated")) }
     case (.markGone, nil):
       guard ensemble.admitted[call.agent] != nil else {
         return (404, "Agent '\(call.agent)' not found")
@@ -187,13 +201,15 @@ extension SimulatedWorld {
         return (503, "Agent '\(call.agent)' is already being transitioned to gone")
       }
       markGone(call.agent)
-    case (.drain, nil): return (400, "Unknown agent")
+    case (.drain, nil), (.deactivate, nil): return (400, "Unknown agent")
     case (.reactivate, nil): return (400, "Agent is not deactivated")
     case (.markGone, let agent?): deregister(agent)
     case (.drain, let agent?):
       guard canDrain(agent) else { return (400, "Agent \(call.agent) is not capable of draining") }
       ensemble.drained.insert(agent)
       ensemble.draining.insert(agent)
+      ensemble.deactivated.remove(agent)
+      killReplicas { $1.address == agent }
       if let name = name(at: agent) { change(.changed(name, "drained")) }
       endDrain(agent)
     case (.reactivate, let agent?):
@@ -205,8 +221,10 @@ extension SimulatedWorld {
         violation = "upgrade: \(agent) is reactivated while disconnected (MESOS-10116)"
       }
       ensemble.drained.remove(agent)
+      ensemble.deactivated.remove(agent)
       if let name = name(at: agent) { change(.changed(name, "reactivated")) }
     }
+    scheduleLaunches()
     endResidentTasks(after: call, isListed: agent != nil || isPinged, on: node)
     return (200, "")
   }
@@ -225,6 +243,7 @@ extension SimulatedWorld {
     ensemble.registered.removeAll { $0 == agent }
     ensemble.disconnected.remove(agent)
     ensemble.drained.remove(agent)
+    ensemble.deactivated.remove(agent)
     ensemble.draining.remove(agent)
     markGone(agentID(agent))
   }

@@ -24,6 +24,14 @@ extension SimulatedWorld {
       machines[disk]?.isFenced = false
       machines[disk]?.files[MesosRepair.checkpointPath] = nil
       schedule(.registers, within: timings.registration, disk: disk)
+    case .holdAgent:
+      guard !node.isHeld else { return }
+      machines[disk]?.isHeld = true
+      ensemble.registered.removeAll { $0 == node.address }
+    case .releaseAgent:
+      guard node.isHeld else { return }
+      machines[disk]?.isHeld = false
+      schedule(.registers, within: timings.registration, disk: disk)
     case .restoreAgent:
       machines[disk]?.isReimaged = true
       guard node.dcos == .absent, case .bytes(let saved)? = node.files[MesosRepair.checkpointPath],

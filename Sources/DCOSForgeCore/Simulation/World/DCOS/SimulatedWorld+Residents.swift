@@ -12,6 +12,7 @@ struct ResidentApp: Hashable, Sendable {
   /// The volume's persistence ID.
   var volume: String
   var state = State.running
+  var launchCount = 1
 
   /// The state of the instance as Marathon knows it.
   enum State: Hashable, Sendable {
@@ -29,6 +30,7 @@ struct ResidentApp: Hashable, Sendable {
   }
 
   var taskID: String { "\(name).\(volume.split(separator: "#").last ?? "")" }
+  var launchID: String { "\(taskID).\(launchCount)" }
 }
 
 extension SimulatedNode {
@@ -49,7 +51,7 @@ extension SimulatedWorld {
     -> Bool
   {
     guard let node = node(agent), node.isUp, let address = node.address,
-      ensemble.registered.contains(address), !ensemble.drained.contains(address)
+      offeringAgents.contains(address), !isInMaintenance(address)
     else { return false }
     marathon.volumeCount += 1
     let volume = ResidentApp.volume(of: name, number: marathon.volumeCount)
@@ -98,19 +100,21 @@ extension SimulatedWorld {
   /// Starts the instances whose volumes are offered again, and gives released ones an empty volume.
   mutating func launchResidentApps() {
     guard marathon.volumeCount > 0 else { return }
-    let offering = ensemble.registered.filter { !ensemble.drained.contains($0) }
+    let offering = offeringAgents
     let released = marathon.residents.values.filter { $0.state == .released }.map(\.volume)
     if !released.isEmpty { commit { $0.remove(released) } }
     destroyUnknownVolumes(on: offering)
+    let open = offering.filter { !isInMaintenance($0) }
     for app in marathon.residents.values.sorted(by: { $0.name < $1.name }) {
       if app.state == .released {
-        guard let agent = offering.compactMap(name).first(where: { node($0)?.isUp == true })
+        guard let agent = open.compactMap(name).first(where: { node($0)?.isUp == true })
         else { continue }
         startResidentApp(app.name, on: agent, writing: "")
       } else if let node = node(app.agent), node.residentVolumes.contains(app.volume),
-        let address = node.address, offering.contains(address)
+        let address = node.address, open.contains(address)
       {
         let id = agentID(address)
+        if app.state == .waiting { marathon.residents[app.name]?.launchCount += 1 }
         marathon.residents[app.name]?.state = .running
         marathon.residents[app.name]?.agentID = id
       }

@@ -146,6 +146,9 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case ask
   case seal
   case runScript = "run-script"
+  case runCommand = "run-command"
+  case killReplica = "kill-replica"
+  case probePorts = "probe-ports"
   case authorize
   case setKeys = "set-keys"
   case setHostKey = "set-host-key"
@@ -198,6 +201,9 @@ extension NodeTask {
     case .collectEvidence: .collectEvidence
     case .ask: .ask
     case .runScript: .runScript
+    case .runCommand: .runCommand
+    case .killReplica: .killReplica
+    case .probePorts: .probePorts
     case .seal: .seal
     case .authorize: .authorize
     case .setKeys: .setKeys

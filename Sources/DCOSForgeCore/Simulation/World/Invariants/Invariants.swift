@@ -284,6 +284,9 @@ package struct InvariantState: Sendable {
     case .upgrade(let node):
       return ownership(of: node, world) ?? checkUpgradeOrder(node, world)
         ?? (isChange ? checkChangeAllowed(node) : nil)
+    case .changed(let node, SimulatedWorld.killedReplica):
+      return checkLossAgreed(.interrupt, .containers, of: node)
+        .flatMap { _ in checkLossAgreed(.interrupt, .tasks, of: node) }
     case .changed(let node, SimulatedWorld.newAgentID):
       return ownership(of: node, world) ?? checkChangeAllowed(node)
         ?? checkLossAgreed(.interrupt, .tasks, of: node)

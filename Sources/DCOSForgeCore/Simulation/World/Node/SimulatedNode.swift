@@ -130,6 +130,10 @@ package struct SimulatedNode: Sendable {
   package internal(set) var replacedData: [String] = []
   /// Whether a restore keeps ZooKeeper from starting, or a reimage keeps the Mesos agent down.
   var isFenced = false
+  /// Whether a drain keeps the Mesos agent down.
+  var isHeld = false
+  /// The command lines of `restart --run` and `--check` that have run.
+  var commandLines: [String] = []
   /// The lease, which a master stores if the cluster was imported.
   var lease: Lease?
   var rebuild: RebuildState?

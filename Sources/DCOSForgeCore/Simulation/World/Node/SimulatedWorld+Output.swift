@@ -30,6 +30,12 @@ extension SimulatedWorld {
         return Self.printed(ScriptReport(.failed, status: 1, output: script.content).text)
       }
       return Self.printed(ScriptReport(taskSchedule.steps.isEmpty ? .current : .succeeded).text)
+    case .runCommand(let command):
+      let fails = ["false", "fail on \(node.name)"].contains(command.line)
+      let failure = ScriptReport(.failed, status: 1, output: "no mirror")
+      return Self.printed((fails ? failure : ScriptReport(.succeeded, status: 0)).text)
+    case .probePorts(let ports):
+      return Self.printed(PortsReport(open: Set(ports.filter { accepts($0, from: node) })).text)
     case .detectIP: return Self.printed(DetectIPReport.text([detectIP(node)]))
     case .reachPeers(let peers): return Self.printed(ReachReport.text(peers.map { answer(of: $0) }))
     case .seal:
@@ -76,14 +82,14 @@ extension SimulatedWorld {
     case .inspectServed(let url): return inspection(of: url, by: node)
     case .readQuorum(let masters): return quorum(masters, node)
     case .listAgents(_, let id): return agents(node, only: id)
-    case .trial, .releaseInstances: return Self.printed(taskSchedule.marathonOutput)
+    case .trial, .releaseInstances, .killReplica: return Self.printed(taskSchedule.marathonOutput)
     case .callMesos: return called(taskSchedule, node)
     case .readHealth(let request): return health(request, node)
     case .readLogs(let request): return logs(request, node)
     case .readTaskOutput(let request):
       return Self.printed(TaskOutput.text(request.files.map { "\($0.stream) of \($0.task.id)\n" }))
     case .collectEvidence(let request): return evidence(request, node)
-    case .ask(let question, _): return answer(question, node)
+    case .ask(let question, let address): return answer(question, at: address, node)
     }
   }
 

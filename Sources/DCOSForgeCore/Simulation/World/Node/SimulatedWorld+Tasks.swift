@@ -16,6 +16,8 @@ extension SimulatedWorld {
     case setSite(SimulatedNode.Site)
     case restartDocker
     case runScript(OperatorScript)
+    case runCommand(String)
+    case killReplica(String)
     case startGeneration(GenerateRequest)
     case serve(NginxSettings)
     case stage(url: String)
@@ -91,6 +93,11 @@ extension SimulatedWorld {
       if !node.scripts.contains(script.digest) {
         taskSchedule.steps = [.work(.seconds(1), .runScript(script))]
       }
+    case .runCommand(let command):
+      let time = max(.seconds(1), Self.time(of: command.line))
+      taskSchedule.steps = [.work(time, .runCommand(command.line))]
+    case .killReplica(let path, _):
+      taskSchedule.steps = [.work(.milliseconds(200), .killReplica(path))]
     case .generate(let wanted): generate(wanted, &taskSchedule, node)
     case .serve(let wanted):
       // `serve.sh` records the checksums that releases up to 0.5.0 have left out.
@@ -151,7 +158,7 @@ extension SimulatedWorld {
       taskSchedule.steps = [.work(Self.followTime, .nothing)]
     case .readLogs, .collectEvidence, .facts, .clock, .detectIP, .reachPeers, .checksum,
       .fetchServed, .readQuorum, .listAgents, .readHealth, .ask, .describe, .inspectServed,
-      .readPackages, .readTaskOutput:
+      .probePorts, .readPackages, .readTaskOutput:
       taskSchedule.steps = [.work(drawn(timings.exchange, disk), .nothing)]
     }
     return taskSchedule
@@ -287,11 +294,17 @@ extension SimulatedWorld {
       change(.changed(node.name, "proxy"))
     case .restartDocker:
       machines[disk]?.staleDockerBoot = nil
+      killReplicas { $0.usesDocker && $1.address == node.address }
       change(.changed(node.name, "docker"))
     case .runScript(let script):
       guard !Self.fails(script) else { break }
       machines[disk]?.scripts.insert(script.digest)
       change(.changed(node.name, "script \(script.name)"))
+    case .runCommand(let line):
+      machines[disk]?.commandLines.append(line)
+      change(.changed(node.name, "command"))
+    case .killReplica(let path):
+      taskSchedule.marathonOutput = KillReport.text(kill(path, through: node))
     case .startGeneration(let wanted):
       if node.generation == nil { startGeneration(wanted, on: disk) }
     case .serve(let wanted):

@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# The parts of repair-mesos.sh that carry an agent's checkpoint (its ID and reservations) to a new
-# system disk. Parameters: checkpoint (the archive), mounts (of the data disks), unit (the agent's).
+# The parts of repair-mesos.sh that hold an agent down, and carry its checkpoint (its ID and
+# reservations) to a new system disk. Parameters: checkpoint (the archive), mounts (of the data
+# disks), unit (the agent's).
 
 # The files that may set the agent's work directory or resources. Those of both private and public
 # agents are listed, because a new system disk has no role yet.
@@ -54,31 +55,42 @@ list_checkpoint() {
   done
 }
 
-part_save_agent() {
+# hold_agent NAME: stops the agent, and keeps it down across reboots with the drop-in NAME.conf.
+hold_agent() {
   local name folder=/etc/systemd/system/$unit.d
-  find_checkpoint
-  # Keep the agent down across reboots: it must not accept a reservation that the archive lacks.
-  mkdir -p "$folder" "$state_folder" &&
-    printf '%s\n' '[Unit]' 'ConditionPathExists=!/' >"$folder/reimage.conf" &&
+  mkdir -p "$folder" && printf '%s\n' '[Unit]' 'ConditionPathExists=!/' >"$folder/$1.conf" &&
     systemctl daemon-reload || return
   # An executor that reconnects through the socket would cancel the stop job.
   for name in "${unit%.service}.socket" "$unit"; do
     ! has_unit "$name" || systemctl stop "$name" || die "cannot stop $name"
   done
+}
+
+release_agent() {
+  local name
+  rm -f "/etc/systemd/system/$unit.d/$1.conf" && sync && systemctl daemon-reload || return
+  for name in "${unit%.service}.socket" "$unit"; do
+    ! has_unit "$name" || systemctl start --no-block "$name" || die "cannot start $name"
+  done
+}
+
+part_hold_agent() { hold_agent drained && sync; }
+
+part_release_agent() {
+  [[ ! -e /etc/systemd/system/$unit.d/drained.conf ]] || release_agent drained
+}
+
+part_save_agent() {
+  find_checkpoint
+  # The agent must not accept a reservation that the archive lacks.
+  mkdir -p "$state_folder" && hold_agent reimage || return
   # The agent drains until its executors have exited, and would keep draining under a new ID.
   rm -f "$work_dir"/meta/slaves/*/drain.config || return
   list_checkpoint | sed -z 's|^/||' |
     (umask 077 && tar -cf "$checkpoint" -C / --null --no-recursion -T -) && sync
 }
 
-part_resume_agent() {
-  local name
-  rm -f "/etc/systemd/system/$unit.d/reimage.conf" "$checkpoint" && sync &&
-    systemctl daemon-reload || return
-  for name in "${unit%.service}.socket" "$unit"; do
-    ! has_unit "$name" || systemctl start --no-block "$name" || die "cannot start $name"
-  done
-}
+part_resume_agent() { rm -f "$checkpoint" && release_agent reimage; }
 
 # tidy_zookeeper: on a master, removes the old PID file, because zkServer.sh does not start if any
 # process has that PID. If only the logs or only the snapshots are left, moves them aside: ZooKeeper

@@ -7,10 +7,13 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
   case services
   case marathon
   case deployments
+  /// The state of Marathon's apps and pods, and of its launch queue.
+  case apps
   /// The app, pod, group and job definitions of Marathon and Metronome, encoded in Base64.
   case workloads
   /// The quotas, weights and maintenance schedule in Mesos's registry.
   case settings
+  case maintenance
   /// An agent's ID and tasks, from the agent itself.
   case agentState = "agent-state"
 
@@ -26,6 +29,7 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
       case marathon
       case deployments
       case apps, pods, groups, jobs
+      case appStatus = "app-status", podStatus = "pod-status", queue
       case quota, weights, maintenance
       case agent
     }
@@ -45,12 +49,19 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
       Request(kind: kind, port: 5050, path: "/master/api/v1", body: #"{"type":"\#(type)"}"#)
     }
     let master = call(.master, "GET_MASTER")
+    let maintenance = call(.maintenance, "GET_MAINTENANCE_SCHEDULE")
     return switch self {
     case .nodes:
       [summary, master, Request(kind: .hosts, port: 8123, path: "/v1/hosts/master.mesos")]
     case .services: [summary, master]
     case .marathon: [Request(kind: .marathon, port: 8080, path: "/v2/info")]
     case .deployments: [Request(kind: .deployments, port: 8080, path: "/v2/deployments")]
+    case .apps:
+      [
+        Request(kind: .appStatus, port: 8080, path: "/v2/apps?embed=apps.tasks"),
+        Request(kind: .podStatus, port: 8080, path: "/v2/pods/::status"),
+        Request(kind: .queue, port: 8080, path: "/v2/queue"),
+      ]
     case .workloads:
       [
         Request(kind: .apps, port: 8080, path: "/v2/apps"),
@@ -59,11 +70,8 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
         Request(kind: .groups, port: 8080, path: "/v2/groups?embed=group.groups"),
         Request(kind: .jobs, port: 9000, path: "/v1/jobs?embed=schedules"),
       ]
-    case .settings:
-      [
-        call(.quota, "GET_QUOTA"), call(.weights, "GET_WEIGHTS"),
-        call(.maintenance, "GET_MAINTENANCE_SCHEDULE"),
-      ]
+    case .settings: [call(.quota, "GET_QUOTA"), call(.weights, "GET_WEIGHTS"), maintenance]
+    case .maintenance: [maintenance]
     case .agentState: [Request(kind: .agent, port: 5051, path: "/state")]
     }
   }

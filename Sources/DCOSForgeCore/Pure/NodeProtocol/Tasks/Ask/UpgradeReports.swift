@@ -27,8 +27,9 @@ package struct DeploymentsReport: Hashable, Sendable {
 package struct AgentStateReport: Hashable, Sendable {
   private struct Answer: Decodable {
     struct Framework: Decodable {
-      enum CodingKeys: String, CodingKey { case executors, ended = "completed_executors" }
+      enum CodingKeys: String, CodingKey { case name, executors, ended = "completed_executors" }
 
+      var name: String?
       var executors: [Executor]?
       var ended: [Executor]?
     }
@@ -78,6 +79,8 @@ package struct AgentStateReport: Hashable, Sendable {
   package var running: Set<String> = []
   /// The name of each running task, or its ID if it has none.
   package var runningNames: [String] = []
+  /// The running tasks of frameworks other than DC/OS's Marathon, as `NAME of FRAMEWORK`.
+  package var otherTasks: [String] = []
   /// The IDs of tasks that finished successfully or that their framework killed.
   package var finished: Set<String> = []
   package var volumes: Set<PersistentVolume> = []
@@ -108,14 +111,15 @@ package struct AgentStateReport: Hashable, Sendable {
       let amounts = reserved.filter { $0.name == name }.compactMap(\.scalar?.value)
       if let total, !amounts.isEmpty { unreserved[part] = total - amounts.reduce(0, +) }
     }
-    for executor in (answer.frameworks + (answer.ended ?? [])).flatMap({
-      ($0.executors ?? []) + ($0.ended ?? [])
-    }) {
-      for task in (executor.tasks ?? []) + (executor.ended ?? []) {
+    for framework in answer.frameworks + (answer.ended ?? []) {
+      let executors = (framework.executors ?? []) + (framework.ended ?? [])
+      for task in executors.flatMap({ ($0.tasks ?? []) + ($0.ended ?? []) }) {
         switch task.state {
         case "TASK_RUNNING" where !TrialRequest.owns(task: task.id):
           running.insert(task.id)
           runningNames.append(task.name ?? task.id)
+          guard let owner = framework.name, owner != "marathon" else { continue }
+          otherTasks.append("\(task.name ?? task.id) of \(owner)".shortened(to: 120).escaped)
         case "TASK_FINISHED", "TASK_KILLED": finished.insert(task.id)
         default: break
         }

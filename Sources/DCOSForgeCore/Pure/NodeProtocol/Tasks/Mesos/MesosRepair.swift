@@ -21,6 +21,9 @@ package enum MesosRepair: Hashable, Sendable {
   case saveAgent(NodeRole)
   /// The reversal of `saveAgent`, so that the agent runs again on the same system disk.
   case resumeAgent(NodeRole)
+  /// A stop of the Mesos agent that lasts across reboots, and leaves its tasks running.
+  case holdAgent(NodeRole)
+  case releaseAgent(NodeRole)
   /// The setup of a new system disk for an agent's old data disks. It restores the checkpoint from
   /// ``checkpointPath`` if that exists.
   case restoreAgent(mounts: [String])
@@ -43,6 +46,8 @@ extension NodeScript {
       case .listCheckpointedVolumes: ("list_checkpointed_volumes", [])
       case .saveAgent(let role): ("save_agent", HealthComponent.mesosAgent.units(for: role))
       case .resumeAgent(let role): ("resume_agent", HealthComponent.mesosAgent.units(for: role))
+      case .holdAgent(let role): ("hold_agent", HealthComponent.mesosAgent.units(for: role))
+      case .releaseAgent(let role): ("release_agent", HealthComponent.mesosAgent.units(for: role))
       case .restoreAgent: ("restore_agent", [])
       }
     let mounts: [String] =

@@ -61,19 +61,21 @@ package struct MesosSettings: Hashable, Sendable {
           description: "weight of role \(role.printable): \(verb)",
           calls: [Self.call("update_weights", ["weight_infos": .array([info])])]))
     }
-    let scheduled = Set(live.windows.flatMap(Self.machines))
-    let lacking = windows.compactMap { window -> JSONValue? in
-      let machines = Self.machines(in: window).filter { !scheduled.contains($0) }
+    let scheduled = Set(MaintenanceSchedule.machines(in: live.windows))
+    // The agents that dcosforge had closed at the time of the backup are not closed again.
+    let lacking = MaintenanceSchedule(windows: windows).others.compactMap { window -> JSONValue? in
+      let machines = MaintenanceSchedule.machines(in: [window]).filter { !scheduled.contains($0) }
       guard !machines.isEmpty, let time = window["unavailability"] else { return nil }
       return .object(["machine_ids": .array(machines), "unavailability": time])
     }
     guard !lacking.isEmpty else { return changes }
-    let names = lacking.flatMap(Self.machines).compactMap { ($0["hostname"] ?? $0["ip"])?.text }
-    let schedule = JSONValue.object(["windows": .array(live.windows + lacking)])
+    let names = MaintenanceSchedule.machines(in: lacking).compactMap {
+      ($0["hostname"] ?? $0["ip"])?.text
+    }
     return changes + [
       Change(
         description: "maintenance of \(names.joined(separator: ", ").printable): scheduled again",
-        calls: [Self.call("update_maintenance_schedule", ["schedule": schedule])])
+        calls: [.schedule(live.windows + lacking)])
     ]
   }
 
@@ -91,7 +93,7 @@ package struct MesosSettings: Hashable, Sendable {
       + [Self.call("set_quota", ["quota_request": request])]
   }
 
-  private static func call(
+  fileprivate static func call(
     _ name: String, _ fields: KeyValuePairs<String, JSONValue>
   ) -> OperatorCall {
     let call = JSONValue.object(["type": .string(name.uppercased()), name: .object(fields)])
@@ -107,8 +109,11 @@ package struct MesosSettings: Hashable, Sendable {
       if let role = item["role"]?.text { index[role] = item }
     }
   }
+}
 
-  private static func machines(in window: JSONValue) -> [JSONValue] {
-    window["machine_ids"]?.items ?? []
+extension OperatorCall {
+  static func schedule(_ windows: [JSONValue]) -> OperatorCall {
+    MesosSettings.call(
+      "update_maintenance_schedule", ["schedule": .object(["windows": .array(windows)])])
   }
 }

@@ -3,8 +3,10 @@ internal import FoundationEssentials
 
 /// A call to the Mesos master's operator API that changes the cluster. See
 /// `docs/operator-http-api.md` of Apache Mesos. `MARK_AGENT_GONE` requires Mesos 1.5 (DC/OS 1.11),
-/// and `DRAIN_AGENT` and `REACTIVATE_AGENT` require Mesos 1.9 (DC/OS 2.0).
+/// and the other calls about an agent require Mesos 1.9 (DC/OS 2.0).
 package enum OperatorCall: Hashable, Sendable {
+  /// The end of the agent's offers until it is reactivated. Its tasks keep running.
+  case deactivate(agent: String)
   /// A drain, which kills the agent's tasks, honoring their grace periods. The agent then gets no
   /// new tasks until it is reactivated.
   case drain(agent: String)
@@ -18,7 +20,8 @@ package enum OperatorCall: Hashable, Sendable {
 
   package var agent: String {
     switch self {
-    case .drain(let agent), .markGone(let agent), .reactivate(let agent): agent
+    case .deactivate(let agent), .drain(let agent), .markGone(let agent), .reactivate(let agent):
+      agent
     case .update: ""
     }
   }
@@ -27,6 +30,7 @@ package enum OperatorCall: Hashable, Sendable {
     struct Identity: Encodable { var value: String }
     struct Target: Encodable { var agentId: Identity }
     var type: String
+    var deactivateAgent: Target?
     var drainAgent: Target?
     var markAgentGone: Target?
     var reactivateAgent: Target?
@@ -36,6 +40,8 @@ package enum OperatorCall: Hashable, Sendable {
     let identity = Body.Identity(value: agent)
     let body: Body
     switch self {
+    case .deactivate:
+      body = Body(type: "DEACTIVATE_AGENT", deactivateAgent: .init(agentId: identity))
     case .drain: body = Body(type: "DRAIN_AGENT", drainAgent: .init(agentId: identity))
     case .markGone: body = Body(type: "MARK_AGENT_GONE", markAgentGone: .init(agentId: identity))
     case .reactivate:

@@ -27,14 +27,9 @@ package struct ResidentInstance: Hashable, Sendable {
         : ["dcos", "marathon", "task", "stop", "--wipe", id])
   }
 
-  /// Whether the ID and the path are safe in a URL, a JSON string and a shell command. Marathon
-  /// itself allows no other characters (`PathId.scala`).
   fileprivate var isWellFormed: Bool {
-    func isPlain(_ text: String, allowing others: String) -> Bool {
-      (1...1000).contains(text.utf8.count) && !text.hasPrefix("-")
-        && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || others.contains($0) }
-    }
-    return isPlain(id, allowing: "._-") && isPlain(owner, allowing: "./-") && owner.hasPrefix("/")
+    MarathonApp.isPlain(id, allowing: "._-") && MarathonApp.isPlain(owner, allowing: "./-")
+      && owner.hasPrefix("/")
   }
 }
 

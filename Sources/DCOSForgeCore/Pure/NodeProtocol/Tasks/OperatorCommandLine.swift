@@ -1,0 +1,23 @@
+package import ForgeModel
+
+/// The command of `restart --run` or `--check`, prepared to run on one node.
+package struct OperatorCommandLine: Hashable, Sendable {
+  package let line: String
+  let environment: [String]
+
+  package init(_ line: String, on node: NodeSpec, of spec: ClusterSpec) {
+    self.line = line
+    environment = spec.scriptEnvironment(on: node)
+  }
+}
+
+extension NodeScript {
+  static func runCommand(_ command: OperatorCommandLine) -> NodeScript {
+    NodeScript(
+      [("line", .text(command.line)), ("environment", .list(command.environment))],
+      files: [
+        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
+        PackageResources.run_command_sh,
+      ])
+  }
+}
