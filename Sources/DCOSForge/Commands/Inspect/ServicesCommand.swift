@@ -1,5 +1,7 @@
 import ArgumentParser
+import ForgeModel
 import ForgeNodeProtocol
+import ForgeRedaction
 import ForgeReporting
 import ForgeSupport
 import ForgeWorkflows
@@ -7,9 +9,9 @@ import ForgeWorkflows
 struct ServicesCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "services",
-    abstract: "List the services registered with Mesos, like dcos service.",
+    abstract: "List Mesos's services, the agents' free resources, and Marathon's apps and pods.",
     discussion: """
-      Uses the first master that responds.
+      Uses the first master that responds. If Marathon does not, only its apps are left out.
       Exit codes: 5 no master is reachable; 6 the query failed on every reachable master.
       Examples:
         dcosforge services
@@ -32,12 +34,20 @@ struct ServicesCommand: AsyncParsableCommand {
           ? try MarathonRecord(session.spec, info).prettyJSON() : try info.content.prettyJSON())
     } else {
       let listing = try await masters.services()
+      var apps: [MarathonApp]?
+      do throws(ForgeError) {
+        apps = try await masters.apps().apps
+      } catch {
+        Console.standard.printNote(
+          "note: the apps are not listed: \(session.redaction.text(error.summaryWithCause))")
+      }
       if isJSON {
-        Console.standard.printDocument(ServiceListingRecord(session.spec, listing))
+        Console.standard.printDocument(ServiceListingRecord(session.spec, listing, apps: apps))
       } else {
         let tables = [
           ServiceListingText(listing).lines, CapacityText(session.spec, listing.agents).lines,
-        ]
+          apps.map { AppListingText($0).lines },
+        ].compactMap(\.self)
         Console.standard.printResult(tables.joined(separator: [""]).joined(separator: "\n"))
       }
     }

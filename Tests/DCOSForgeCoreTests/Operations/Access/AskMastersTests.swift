@@ -58,6 +58,20 @@ import Testing
     #expect(outcome.answer.definitions.map(\.id) == ["/web"])
   }
 
+  @Test(arguments: [2, 3])
+  func appsAreUnavailableOnlyIfMarathonFailsOnEveryMasterAndServicesStay(_ count: Int) throws {
+    let outcome = try ask({ cluster in
+      cluster.change { $0.marathon.replicated["web"] = SimulatedApp(instances: 0) }
+      for node in Samples.spec.nodes(.master).prefix(count) {
+        cluster.plant(.componentFails(node.name, .marathon))
+      }
+    }) { (services: try await $0.services(), apps: try? await $0.apps().apps) }
+    let (services, apps) = outcome.answer
+    let record = ServiceListingRecord(Samples.spec, services, apps: apps)
+    #expect(record.apps?.map(\.id) == (count == 3 ? nil : ["/web"]))
+    #expect(record.agents.map(\.node) == ["lxb001", "lxb002", "lxb003"])
+  }
+
   @Test func poweredOffFollowerDoesNotDelayAQueryToTheMasters() throws {
     let cluster = try SimulatedCluster.installed()
     let leaders = [cluster.state.ensemble.leader, cluster.state.ensemble.mesosLeader]

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -64,6 +65,10 @@ import Testing
     }.value
   }
 
+  private func addAppWithoutTasks() {
+    cluster.change { $0.marathon.replicated["prod/web"] = SimulatedApp(instances: 0) }
+  }
+
   private func text(_ report: Logs.AppReport) -> [String] {
     let text = TaskOutputText(report.outputs, style: TextStyle(isColoured: false))
     return report.outputs.flatMap(text.lines).map(\.content)
@@ -122,6 +127,23 @@ import Testing
     #expect(report.outputs.last?.lines?.count == ReportText.lineLimit / 2)
     #expect(report.notes.count == 1 && report.notes[0].hasSuffix("older lines are omitted"))
     #expect(!(text(report).prefix(2) + report.notes).joined().contains("\u{1B}"))
+  }
+
+  @Test(arguments: ["/prod/wbe", "web"])
+  func unknownAppIsRefusedWithTheNearestName(_ name: String) throws {
+    addAppWithoutTasks()
+    let error = try #require(#expect(throws: ForgeError.self) { try read(name) })
+    #expect(error.summary == "Marathon has no such app or pod" && error.category == .configuration)
+    #expect(error.advice.contains("did you mean /prod/web?"))
+  }
+
+  @Test func appWithoutTasksIsOnlyNotedAndSoIsAnyAppWhileMarathonIsDown() throws {
+    addAppWithoutTasks()
+    #expect(try read("/prod/web").notes.first?.hasPrefix("no task of /prod/web") == true)
+    for master in Samples.spec.nodes(.master) {
+      cluster.plant(.componentFails(master.name, .marathon))
+    }
+    #expect(try read("/other").notes.first?.hasPrefix("no task of /other") == true)
   }
 
   @Test func agentThatAnswersForOtherFilesIsReported() throws {

@@ -43,7 +43,7 @@ package struct NodeListingRecord: Encodable, Sendable {
   }
 }
 
-/// The cluster's services (Mesos frameworks), for JSON output.
+/// The cluster's services (Mesos frameworks), agents and apps, for JSON output.
 package struct ServiceListingRecord: Encodable, Sendable {
   package struct Service: Encodable, Sendable {
     package var name: String
@@ -76,8 +76,11 @@ package struct ServiceListingRecord: Encodable, Sendable {
   package var leader: String
   package var services: [Service]
   package var agents: [Agent]
+  /// The apps and pods, or nil if Marathon did not answer.
+  var apps: [AppRecord]?
 
-  package init(_ spec: ClusterSpec, _ listing: ServicesReport) {
+  package init(_ spec: ClusterSpec, _ listing: ServicesReport, apps: [MarathonApp]? = nil) {
+    self.apps = apps?.map(AppRecord.init)
     cluster = spec.name
     leader = listing.leader
     services = listing.services.map {

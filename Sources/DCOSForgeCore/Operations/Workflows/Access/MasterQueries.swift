@@ -28,6 +28,10 @@ package struct MasterQueries: Sendable {
     }
   }
 
+  package func apps() async throws(ForgeError) -> AppsReport {
+    try await query(.apps) { (result, node) throws(ForgeError) in try AppsReport(result, on: node) }
+  }
+
   package func marathon() async throws(ForgeError) -> MarathonReport {
     try await query(.marathon) { (result, node) throws(ForgeError) in
       try MarathonReport(result, on: node)

@@ -35,6 +35,7 @@ extension Logs {
       let last = found.filter { $0.1.ended != nil }.max { $0.1.ended ?? 0 < $1.1.ended ?? 0 }
       let chosen = (last.map { [$0] } ?? []) + found.filter { $0.1.ended == nil }
       if chosen.isEmpty {
+        try await checkExists(app)
         report.notes.append("no task of \(app) was found; \(dcosforge: "services") may say why")
       }
       let executors = Dictionary(grouping: chosen, by: \.0).mapValues { $0.map(\.1) }
@@ -70,6 +71,19 @@ extension Logs {
       }
     }
     return values
+  }
+
+  /// Throws if Marathon answers, and does not know the app.
+  private func checkExists(_ app: String) async throws(ForgeError) {
+    let report = try? await MesosClient(spec, connections: connections).apps()
+    guard let known = report?.apps.map(\.id), !known.contains(app) else { return }
+    let near = known.first { $0.hasSuffix(app) } ?? nearest(to: app, among: known)
+    throw ForgeError(
+      .configuration, "Marathon has no such app or pod", on: app,
+      next: [
+        .external(.changeArguments, near.map { "did you mean \($0.printable)?" } ?? ""),
+        .run("services", to: "list them"),
+      ])
   }
 
   private func redacted(_ output: TaskOutput) -> TaskOutput {
