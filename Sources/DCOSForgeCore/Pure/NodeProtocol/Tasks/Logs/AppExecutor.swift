@@ -1,6 +1,6 @@
 package import ForgeModel
 
-/// A Mesos executor with the tasks of one instance of an app or pod, as its agent's `/state` has it.
+/// A Mesos executor with the tasks of one instance of an app or pod, from its agent's `/state`.
 package struct AppExecutor: Hashable, Sendable {
   package struct Task: Hashable, Sendable {
     package var id: String
