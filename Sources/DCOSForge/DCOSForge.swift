@@ -37,7 +37,8 @@ struct DCOSForge: AsyncParsableCommand {
       CommandGroup(
         name: "Lifecycle",
         subcommands: [
-          StopCommand.self, StartCommand.self, RestartCommand.self, WaitCommand.self,
+          StopCommand.self, StartCommand.self, RestartCommand.self, DrainCommand.self,
+          WaitCommand.self,
           DestroyCommand.self,
         ]),
       CommandGroup(

@@ -31,6 +31,10 @@ struct TerminalDelegate: RunDelegate {
     Console.standard.printNote(LossText(losses).planned.joined(separator: "\n"))
   }
 
+  func show(_ apps: [AppOutlook]) {
+    Console.standard.printNote(PlanText.lines(stayingUp: apps).joined(separator: "\n"))
+  }
+
   func showUndoContinues() {
     Console.standard.printNote("\nThe undo continues: starting the nodes on their old disks.")
   }

@@ -22,11 +22,14 @@ struct PowerOptions: ParsableArguments, ChangingCommand {
 
   func run(
     _ action: PowerAction, _ confirmation: Confirmation = Confirmation(yes: true),
-    drain: Bool = false, force: Bool = false
+    force: Bool = false, allowsDowntime: Bool = false, patch: Patch = Patch()
   ) async throws {
     let session = try self.session.open()
     let nodes = try await nodes(of: session).map(\.name)
-    let request = Request(.power(action, nodes), force: force, drains: drain)
+    let named = try await session.nodes(named: names + selection.names).map(\.name)
+    let request = Request(
+      .power(action, nodes), force: force, allowsDowntime: allowsDowntime, patch: patch,
+      named: Set(named))
     if dryRun.isOn { return try await session.dryRun(request, as: self.session.output) }
     try await change(session, as: request.command, confirmation) { session, delegate in
       try await session.workflow(request, delegate.view.context).run(delegate: delegate).status

@@ -32,6 +32,11 @@ struct LockOptions: ParsableArguments {
   var timeout = TimeLimit(.zero)
 }
 
+struct DowntimeOptions: ParsableArguments {
+  @Flag(help: "Go on when an app cannot spare a replica, or Marathon does not answer.")
+  var allowDowntime = false
+}
+
 /// The options that set the accepted risk of upgrading or reconfiguring running nodes.
 struct RiskOptions: ParsableArguments {
   @Flag(
@@ -42,15 +47,15 @@ struct RiskOptions: ParsableArguments {
       """)
   var acceptRisk = false
 
-  @Flag(
-    help: ArgumentHelp(
-      "Drain each agent before upgrading, reconfiguring or resizing it.",
-      discussion: "Requires DC/OS 2.0 or later on the agents. Without it, tasks outlive an "
-        + "upgrade, and a resize kills them."))
+  @Flag(help: "Drain each agent before an upgrade or a parameter change, which tasks outlive.")
   var drain = false
 
+  @OptionGroup var downtime: DowntimeOptions
+
   func request(_ extent: RunExtent, _ layers: LayerOptions) -> Request {
-    Request(.up(extent), drains: drain, acceptsRisk: acceptRisk, usesPreparedLayer: !layers.noLayer)
+    Request(
+      .up(extent), drains: drain, allowsDowntime: downtime.allowDowntime, acceptsRisk: acceptRisk,
+      usesPreparedLayer: !layers.noLayer)
   }
 }
 

@@ -22,6 +22,10 @@ import Testing
     #expect(steps >= minimum)
   }
 
+  @Test func planOfARestartNamesEveryAppOfALargeCluster() throws {
+    #expect(try makeDrainPlanningBenchmark(agents: 100)() == 101)
+  }
+
   /// Each listing is as long as the cluster is large, so steps must share listings.
   @Test func upListsDomainsAndVolumesFarLessOftenThanOncePerNode() throws {
     for count in TestSize.isLarge ? [50, 200] : [50] {

@@ -268,6 +268,8 @@ extension StepCatalogTests {
       reimage: .recovering, disks: .setUp, marks: [.reactivation])
     var drained = complete
     drained.only.domains[4].metadata?.record(.drained)
+    let patch = Request(
+      .power(.restart, spec.nodes.map(\.name)), patch: Patch(run: "a", check: "b"))
     let problems = [Problem.Resolution.stepClock, .resync, .repairEpoch].map {
       Problem(.unhealthy, on: Samples.name("lxzk01"), seen: "", $0)
     }
@@ -278,6 +280,8 @@ extension StepCatalogTests {
         Planner(Samples.wanted(), observed: paused).plan(),
         Planner(Samples.wanted().adding("resolvers: [1.1.1.1]"), observed: drained).plan(),
         Samples.plan(.repair(.insideNodes(problems, awaitsHealth: true))),
+        Samples.plan(.power(.stop, [Samples.name("lxb001")])),
+        Planner(Samples.wanted(), observed: complete, patch).plan(),
       ]
       + PowerAction.allCases.map {
         Samples.plan(.power($0, spec.nodes.map(\.name)), on: paused)

@@ -31,4 +31,15 @@ import Testing
     print("a plan of 500 nodes on \(hosts) hosts: \(few) s, of 5000: \(many) s")
     #expect(many < 20 * few, "\(few) s, \(many) s")
   }
+
+  @Test(.enabled(if: TestSize.isLarge, "slow: make test-long"))
+  func planningTimeOfARestartIsLinearInNumberOfAgentsAndTasks() {
+    let times = [100, 250, 500, 1000].map { count in
+      let work = makeDrainPlanningBenchmark(agents: count)
+      let time = seconds { (try? work()) ?? 0 }
+      print("a restart's plan of \(count) agents with \(10 * count) tasks: \(time) s")
+      return time
+    }
+    #expect(times[3] < 20 * times[0], "\(times)")
+  }
 }

@@ -21,14 +21,16 @@ struct NodesCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     let masters = MasterQueries(session.spec, keys: session.keys, context: try session.context())
+    async let drained = masters.drainedAgents()
     let listing = try await masters.nodes()
     switch self.session.output {
     case .text:
-      let text = NodeListingText(session.spec, listing)
+      let text = NodeListingText(session.spec, listing, drained: await drained)
       Console.standard.printResult(text.lines.joined(separator: "\n"))
       for note in text.notes { Console.standard.printNote("note: \(note)") }
     case .json:
-      Console.standard.printDocument(NodeListingRecord(session.spec, listing))
+      Console.standard.printDocument(
+        NodeListingRecord(session.spec, listing, drained: await drained))
     }
   }
 }

@@ -46,6 +46,7 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
   @OptionGroup var verbosity: VerboseOptions
   @OptionGroup var layers: LayerOptions
   @OptionGroup var confirmation: Confirmation
+  @OptionGroup var downtime: DowntimeOptions
 
   @Flag(exclusivity: .exclusive)
   var mode = Mode.report
@@ -56,7 +57,7 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
   private func repair(_ session: Session, _ context: ForgeContext) async throws -> Repair {
     try await Repair(
       session.wanted(for: .repair), context: context, usesPreparedLayer: !layers.noLayer,
-      replacesMissingDisks: replaceMissingDisks)
+      replacesMissingDisks: replaceMissingDisks, allowsDowntime: downtime.allowDowntime)
   }
 
   func run() async throws {

@@ -8,9 +8,9 @@ struct StopCommand: AsyncParsableCommand {
     discussion: """
       Agents go first, then the masters with ZooKeeper's leader last, then the bootstrap node. \
       Unless the agents stop too, stopping all masters is refused. Stopping some of them is \
-      refused if it would break the quorum.
-      Exit codes: 7 a VM did not power off; 8 the quorum would be lost, or the stop was not \
-      confirmed.
+      refused if it would break the quorum. Agents are drained first, unless no other agent stays.
+      Exit codes: 7 a VM did not power off, or an app could not spare a replica; 8 the quorum would \
+      be lost, or the stop was not confirmed.
       Examples:
         dcosforge stop
         dcosforge stop lxb001 --yes
@@ -19,6 +19,7 @@ struct StopCommand: AsyncParsableCommand {
 
   @OptionGroup var options: PowerOptions
   @OptionGroup var confirmation: Confirmation
+  @OptionGroup var downtime: DowntimeOptions
 
   @Flag(
     help: """
@@ -27,5 +28,7 @@ struct StopCommand: AsyncParsableCommand {
       """)
   var force = false
 
-  func run() async throws { try await options.run(.stop, confirmation, force: force) }
+  func run() async throws {
+    try await options.run(.stop, confirmation, force: force, allowsDowntime: downtime.allowDowntime)
+  }
 }

@@ -17,8 +17,8 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
 
       On a running cluster, up applies a changed DC/OS version or configuration as a rolling \
       upgrade, one master at a time: see the upgrading guide (`man dcosforge`). It applies \
-      changed VM sizes as a rolling restart, which kills the tasks on the restarted agents; plan \
-      lists them.
+      changed VM sizes as a rolling restart, which drains each agent; plan says which apps \
+      stay up.
 
       up prints such losses first, and at a terminal asks. An agent that is missing from the \
       cluster file is retired, and its disks are kept. When up replaces a VM or finishes an \

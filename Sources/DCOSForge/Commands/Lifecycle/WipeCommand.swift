@@ -11,9 +11,8 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
     abstract: "Reimage nodes: replace each VM with a new one of the same name and address.",
     discussion: """
       DC/OS has no uninstaller, so only a new disk makes a clean node. The new VM has no DC/OS on \
-      it. The next up reinstalls DC/OS; --rejoin does so right away. On DC/OS 2.0 or later, agents \
-      are drained first, but an agent with persistent volumes is drained only with \
-      --keep-data-disks. Unless you wipe all nodes, name one master at a time; it is wiped only \
+      it. The next up reinstalls DC/OS; --rejoin does so right away. Agents are drained first. \
+      Unless you wipe all nodes, name one master at a time; it is wiped only \
       while the others keep the quorum. If the node has no prepared layer, wipe builds one, which \
       speeds up later VMs. No layer is used if the cluster file has a script that runs before the \
       prerequisites.
@@ -52,6 +51,7 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
 
   @OptionGroup var selection: NodeSelection
   @OptionGroup var confirmation: Confirmation
+  @OptionGroup var downtime: DowntimeOptions
 
   @Flag(help: "Reinstall DC/OS and wait until the cluster is healthy.")
   var rejoin = false
@@ -92,7 +92,7 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
     let extent: RunExtent = rejoin ? .cluster(until: .health) : .machines(of: nodes)
     let request = Request(
       undo ? .undoWipe(nodes) : keepDataDisks ? .reimage(nodes) : .wipe(nodes, extent),
-      force: force,
+      force: force, allowsDowntime: downtime.allowDowntime,
       usesPreparedLayer: !layers.noLayer)
     if dryRun.isOn {
       return try await session.dryRun(.wipe, as: self.session.output) { session in

@@ -36,6 +36,36 @@ extension HealthReader {
     }
   }
 
+  /// Adds a note for each agent that takes no tasks, or may take none.
+  static func addClosedAgents(
+    to health: inout ClusterHealth, _ ownership: ClusterOwnership, besides wiped: Set<NodeName>
+  ) {
+    let marked = Set(
+      ownership.vms.filter {
+        $0.record.state == .running && ($0.metadata.awaitsReactivation || $0.metadata.isReimaging)
+      }.map(\.metadata.node))
+    for index in health.nodes.indices where marked.contains(health.nodes[index].node) {
+      health.nodes[index].isClosed = true
+    }
+    health.notes += health.nodes.filter(\.role.isAgent).compactMap { agent in
+      let undo = Remedy.run(["drain", agent.node, "--undo"], to: "return it to service")
+      func note(_ summary: String, _ observed: String, _ next: [Remedy]) -> ForgeError {
+        ForgeError(
+          .unreachable, summary, on: "\(agent.node)", observed: observed, next: next,
+          disposition: .final)
+      }
+      if let drain = agent.drain { return note("is drained", "drained \(drain)", [undo]) }
+      guard !wiped.contains(agent.node) else { return nil }
+      if marked.contains(agent.node) {
+        return note(
+          "may take no tasks", "a run has drained it, and has not returned it to service",
+          [.run(["up", agent.node], to: "if that run has ended, return it")])
+      }
+      let cause = "it was drained or deactivated in Mesos, by hand or by an unfinished run"
+      return agent.isClosed ? note("takes no tasks", cause, [undo]) : nil
+    }
+  }
+
   private func notCreated(beside domains: [DomainRecord]) -> ForgeError {
     let others = isBuiltIn ? Set(domains.compactMap(\.metadata?.cluster)).sorted() : []
     let select = Remedy.external(

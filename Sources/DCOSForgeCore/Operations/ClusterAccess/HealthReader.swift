@@ -131,6 +131,7 @@ package struct HealthReader: Sendable {
         machine: vms[name]?.machine ?? .absent, reading: outcome.map(\.0),
         exchange: try? outcome.get().1)
       observation.hypervisor = vms[name]?.record?.hypervisor ?? ""
+      observation.drain = vms[name]?.record?.metadata?.drain
       observation.wantedFilter = wantedFilter
       observation.mustBeClosed = spec.isClosed
       observation.isLinkDown = vms[name]?.record?.isLinkDown ?? false
@@ -153,11 +154,8 @@ package struct HealthReader: Sendable {
         silent: Set(observations.filter { (try? $0.value.reading.get()) == nil }.keys))
       health.unfinishedWipes = kept.wipes.map(\.error)
       let wiped = kept.wipes.filter(\.holdsOldVM).map(\.node)
-      let drained = ownership.vms.map(\.metadata).filter {
-        ($0.awaitsReactivation || $0.isReimaging) && !wiped.contains($0.node)
-          && health[HealthCause(node: $0.node, component: .mesosAgent)]?.state == .ok
-      }
-      health.notes = kept.notes + drained.map { Self.note(onDrained: $0.node) }
+      health.notes = kept.notes
+      Self.addClosedAgents(to: &health, ownership, besides: Set(wiped))
     }
     guard let ownership, !health.isHealthy else { return health }
     health.obstacle = ownership.obstacle
@@ -174,13 +172,6 @@ package struct HealthReader: Sendable {
         next: [.startHypervisor] + Remedy.missingKeyRemedies.prefix(2), code: .libvirtOutOfReach)
     }
     return health
-  }
-
-  private static func note(onDrained agent: NodeName) -> ForgeError {
-    ForgeError(
-      .unreachable, "may take no tasks", on: "\(agent)",
-      observed: "a run has drained it, and has not returned it to service",
-      next: [.run(["up", agent], to: "if that run has ended, return it")], disposition: .final)
   }
 
   // MARK: nodes

@@ -18,7 +18,7 @@ extension Command {
   package var leasePolicy: LeasePolicy {
     switch self {
     case .up, .wipe, .snapshot, .adopt, .keys: LeasePolicy()
-    case .start, .restart, .backup, .restore, .repair: LeasePolicy(skipsUnreachable: true)
+    case .start, .restart, .drain, .backup, .restore, .repair: LeasePolicy(skipsUnreachable: true)
     case .stop, .disks: LeasePolicy(skipsUnreachable: true, freesSpace: true)
     case .destroy: LeasePolicy(freesSpace: true)
     }

@@ -103,15 +103,14 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// Asks Marathon to kill the replica with this ``MarathonApp/killPath(of:)``.
+  /// Asks Marathon to kill the replica with this ``MarathonApp/killPath(of:)``. No other master is
+  /// tried, because from Marathon 1.8 on a repeated request kills the replacement.
   package func kill(_ path: String) async throws(ForgeError) {
-    try await throughAnyMaster { (master) async throws(ForgeError) in
-      let result = try await run(.killReplica(path: path, at: master.address), on: master)
-      guard let rejection = try KillReport(result, on: master.name).rejection else { return }
-      throw ForgeError(
-        .step, "Marathon did not kill a task", on: "\(master.name)", observed: rejection,
-        disposition: .retry)
-    }
+    let master = master(inRound: lastResponder.withLock(\.self))
+    let result = try await run(.killReplica(path: path, at: master.address), on: master)
+    guard let rejection = try KillReport(result, on: master.name).rejection else { return }
+    throw ForgeError(
+      .step, "Marathon did not kill a task", observed: rejection, disposition: .retry)
   }
 
   package func maintenanceSchedule(via master: NodeSpec) async throws(ForgeError)
@@ -217,11 +216,12 @@ package struct MesosClient: Sendable {
     try AgentStateReport(await query(.agentState, on: agent), on: agent)
   }
 
-  /// Returns the agent's state as a master gets it, which needs no login to the agent.
-  package func state(of agent: NodeSpec, via master: NodeSpec) async throws(ForgeError)
-    -> AgentStateReport
-  {
-    try AgentStateReport(await run(.ask(.agentState, at: agent.address), on: master), on: agent)
+  /// Returns the agent's state as a master gets it, or nil if the agent does not answer that master.
+  package func liveState(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport? {
+    try await throughAnyMaster { (master) async throws(ForgeError) in
+      let result = try await run(.ask(.agentState, at: agent.address), on: master)
+      return try? AgentStateReport(result, on: agent)
+    }
   }
 
   private func query(

@@ -81,6 +81,6 @@ extension VMMetadata {
       || old.awaitsDiskSetup && !awaitsDiskSetup
       || !clearedMarks.isDisjoint(with: [.quorum, .verification, .blank])
       || agentID != old.agentID || parts != old.parts || userKeys != old.userKeys
-      || revokedKeys != old.revokedKeys || nextHostKey != old.nextHostKey
+      || revokedKeys != old.revokedKeys || nextHostKey != old.nextHostKey || drain != old.drain
   }
 }

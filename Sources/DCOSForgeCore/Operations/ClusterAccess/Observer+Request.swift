@@ -25,6 +25,8 @@ extension Observer {
       observed.quorum = await quorumGuard(observed)
       await addForReturningDisks(to: &observed)
     case .power(let action, let nodes): observed = try await observe(action, Set(nodes), awaits)
+    case .drain(let agents, _), .undoDrain(let agents):
+      observed = try await observe(.start, Set(agents), awaits)
     case .repair(.start): observed = try await observe(.start, Set(spec.nodes.map(\.name)), awaits)
     case .repair(.insideNodes): break
     case .restore(let restoration):
@@ -72,9 +74,43 @@ extension Observer {
     .observeHypervisors(awaitingShutdowns: false, forRemoval: true, reachableOnly: reachableOnly)
   }
 
+  /// Adds the apps and the tasks on the running agents among `departures`.
+  package func addTasks(on departures: [Departure], to observed: inout ObservedCluster) async {
+    let running = Set(
+      blueprint.identity.owned(among: observed.domains).filter { $0.record.state == .running }
+        .map(\.metadata.node) + spec.existingNodes.map(\.name))
+    let agents = departures.filter { running.contains($0.node) }
+    let masters = spec.nodes(.master)
+    guard !agents.isEmpty else { return }
+    guard masters.count(where: { running.contains($0.name) }) * 2 > masters.count else {
+      observed.apps = .failure(ForgeError(.unreachable, "most masters are off"))
+      return
+    }
+    let mesos = MesosClient(spec, connections: connections)
+    let unread = agents.filter { observed.agents[$0.node] == nil }.map {
+      NodeSpec(name: $0.node, role: .agent, address: $0.address)
+    }
+    // The agents are asked through a master, which takes no login to each of them.
+    async let states = connections.onEach(unread, atOnce: 8) { (agent) async throws(ForgeError) in
+      try await mesos.liveState(of: agent)
+    }
+    if spec.asksMarathon {
+      let addresses = Set(agents.map(\.address) as [IPv4Address?])
+      do throws(ForgeError) {
+        observed.apps = .success(
+          try await mesos.judgedApps { $0.replicas.contains { addresses.contains($0.address) } })
+      } catch {
+        observed.apps = .failure(error)
+      }
+    }
+    observed.agents.merge(await states.compactMapValues { try? $0.get() }) { $1 }
+  }
+
   private func adapting(_ earlier: ObservedCluster) async throws(ForgeError) -> ObservedCluster {
     var observed = earlier
+    observed.apps = nil
     observed.uninspected = blueprint.request.extent.uninspected(of: spec)
+      .union(earlier.restingAgents(blueprint).keys)
     for name in observed.uninspected { observed.nodes[name] = nil }
     guard !blueprint.replacement.nodes.isEmpty else { return observed }
     observed.hypervisors = try await Self.readHypervisorObjects(of: spec, context).hypervisors

@@ -37,6 +37,7 @@ package struct Observer: Sendable {
     if case .wipe(let named, .cluster) = request.action {
       uninspected.formUnion(observed.halfWipedAgents(blueprint).subtracting(named))
     }
+    uninspected.formUnion(observed.restingAgents(blueprint).keys)
     observed.uninspected = uninspected
     let domains = blueprint.identity.candidates(among: observed.domains)
     var restarting: [NodeSpec] = []
@@ -193,6 +194,7 @@ package struct Observer: Sendable {
         }
       }
       let now = clock.wallMilliseconds / 1000
+      observed.time = now
       let recent = (now - LimitSpec.powerOff.wholeSeconds)...now
       let stopping = observed.domains.filter {
         $0.state == .running && $0.shutdownRequested.map(recent.contains) == true
@@ -225,7 +227,9 @@ package struct Observer: Sendable {
     }) {
       leader = try? await MesosClient(spec, connections: connections).agents(via: serving).source
     }
-    return (quorum, quorum.order(mesosLeader: masters.first { "\($0.address)" == leader }?.name))
+    let mesosLeader = masters.first { "\($0.address)" == leader }?.name
+    let isRolling = ![.stop, .snapshot].contains(blueprint.request.command)
+    return (quorum, quorum.order(mesosLeader: mesosLeader, isRolling: isRolling))
   }
 
   func readFacts(_ node: NodeSpec) async -> ObservedCluster.Node {

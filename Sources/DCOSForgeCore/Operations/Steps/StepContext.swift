@@ -23,6 +23,7 @@ struct StepContext: Sendable {
   /// The restore of lost masters from a survivor's data, whose archive ``SaveSurvivorStep`` adds.
   let rebuild: Locked<Restoration>
   let agentGuard: Locked<SharedPoll>
+  let drains: SharedDrains
   /// The wiped agents that could not be marked gone, which ``EraseDisksStep`` tries again.
   let postponedAgents: Locked<[VMMetadata]>
   /// The result of the final health check, once all nodes are healthy.

@@ -19,6 +19,7 @@ package struct StepRunner: Sendable {
   private let commit: PendingCommit
   private let rebuild: Locked<Restoration>
   private let agentGuard = Locked(SharedPoll())
+  private let drains: SharedDrains
   private let postponedAgents = Locked<[VMMetadata]>([])
   private let readyBuilders = Locked<Set<NodeName>>([])
   private let verdict = Locked<ClusterHealth?>(nil)
@@ -44,6 +45,7 @@ package struct StepRunner: Sendable {
       blueprint, context: context, connections: connections, gate: gate,
       placement: plan.placement ?? Placement(spec, fixedHypervisors: [:], room: [:]), hosts: hosts)
     rebuild = Locked(Restoration(rebuilding: spec))
+    drains = SharedDrains(plan, blueprint.request)
     files = StepOutput(.checksums, observed: servedFiles)
   }
 
@@ -64,7 +66,7 @@ package struct StepRunner: Sendable {
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
       mesos: mesos, machines: machines, gate: gate, commit: commit, rebuild: rebuild,
-      agentGuard: agentGuard, postponedAgents: postponedAgents, verdict: verdict,
+      agentGuard: agentGuard, drains: drains, postponedAgents: postponedAgents, verdict: verdict,
       packetFilter: plan.packetFilter)
     do throws(ForgeError) {
       // A wipe is committed in the `remove` step, or here if the node has no VM to remove.
@@ -76,6 +78,12 @@ package struct StepRunner: Sendable {
     } catch {
       var error = error
       guard let node = id.node.flatMap(spec.node) else { throw error }
+      if let departure = drains.departures[node.name] {
+        drains.ledger.withLock {
+          $0.end(
+            departure, hasFailed: error.disposition != .retry && error.category != .interrupted)
+        }
+      }
       error = await context.addingVMFault(of: [node], to: error)
       // Advise reinstalling the machine by hand instead of suggesting a command, because dcosforge
       // cannot wipe a machine that it did not create.
@@ -126,7 +134,12 @@ package struct StepRunner: Sendable {
     case .network(let host): NetworkStep(hypervisor: try hypervisor(host))
     case .pool(let host): PoolStep(hypervisor: try hypervisor(host))
     case .baseImage(let host): BaseImageStep(hypervisor: try hypervisor(host))
-    case .drain(let name): DrainStep(agent: try node(name).name)
+    case .drain(let name):
+      if case .drain(_, let reason) = blueprint.request.action {
+        KeepOutStep(agent: try node(name), reason: reason)
+      } else {
+        DrainStep(agent: try node(name).name)
+      }
     case .quorumGuard(let name): QuorumGuardStep(master: try node(name))
     case .saveSurvivor(let among): SaveSurvivorStep(survivors: among.compactMap(spec.node))
     case .remove(let name, let markingGone):
@@ -221,6 +234,7 @@ package struct StepRunner: Sendable {
     case .restartServices(let name, let units):
       RestartServicesStep(node: try node(name), units: units)
     case .rejoin(let name): RejoinStep(node: try node(name))
+    case .check(let name): CheckStep(node: try node(name))
     case .restart(let name, let mode, let appliesChanges):
       RestartStep(node: try node(name), appliesChanges: appliesChanges, mode: mode)
     case .retire(let name): RetireStep(agent: name)
@@ -229,6 +243,7 @@ package struct StepRunner: Sendable {
       TrialStep(agents: agents.compactMap(spec.node), health: HealthStep(excluded: excluded))
     case .eraseDisks(let guarding):
       EraseDisksStep(disks: planned.erasedDisks, masters: guarding.compactMap(spec.node))
+    case .finishPatch(let nodes): FinishPatchStep(nodes: nodes.compactMap(spec.node))
     case .unplanned: throw fault("was not planned")
     }
   }

@@ -45,6 +45,11 @@ extension DomainXML {
     if let snapshot = metadata.pendingSnapshotRestore { element.add("awaits-snapshot", snapshot) }
     if let id = metadata.agentID { element.add("agent-id", id) }
     if let disk = metadata.replacedDisk { element.add("replaces", disk) }
+    if let drain = metadata.drain {
+      element.add("drained-since", drain.since)
+      element.add("drain-reason", drain.reason)
+    }
+    if let patch = metadata.patch { add("patched", words: [patch.digest, "\(patch.time)"]) }
     if let owners = metadata.lifecycle.volumeOwners {
       element.add("volumes-of", owners.joined(separator: " "))
     }
@@ -75,6 +80,12 @@ extension DomainXML {
     metadata.clusterID = root["cluster-id"]
     metadata.agentID = root["agent-id"].flatMap { VMMetadata.isAgentID($0) ? $0 : nil }
     metadata.replacedDisk = root["replaces"]
+    if role.isAgent, let since = root["drained-since"] {
+      metadata.drain = DrainRecord(since: since, reason: root["drain-reason"] ?? "")
+    }
+    if let words = root.words("patched"), words.count == 2, let time = Int64(words[1]) {
+      metadata.patch = PatchRecord(digest: words[0], time: time)
+    }
     let keys = root.first(localName: "authorized-keys")?.text ?? ""
     metadata.keyLabels = keys.split(separator: "\n").map(String.init)
     metadata.revokedKeys = Set(root.words("revoked-keys") ?? [])

@@ -42,7 +42,7 @@ struct ConvergencePlanner {
     upgrades = UpgradePlanner(
       blueprint: blueprint, nodeStates: nodeStates, upgrade: upgrade, defersUpgrade: defers,
       defersBegunUpgrade: defers && due.isBegun,
-      drift: drift, step: step)
+      drift: drift, restingCount: observed.restingAgents(blueprint).count, step: step)
     let removals = RemovalPlanner(
       inventory: inventory, nodes: observed.nodes,
       startingMasterSteps: nodeStates.startingMasterSteps,
@@ -105,8 +105,12 @@ struct ConvergencePlanner {
     plan.rebuildsMasters = recovery.rebuild != nil
     plan.warnings += filters.warnings
     plan.warnings += files.warnings + recovery.warnings + restoreWarnings + plan.blockedKeysWarnings
+    let resting = observed.restingAgents(inventory.blueprint)
     plan.warnings += observed.uninspected.subtracting(request.extent.uninspected(of: spec)).sorted()
-      .map { "\($0) has an unfinished wipe, and is left alone; see \(dcosforge: "status")" }
+      .map { name in
+        resting[name]?.warning(leavingOff: name)
+          ?? "\(name) has an unfinished wipe, and is left alone; see \(dcosforge: "status")"
+      }
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
@@ -242,7 +246,6 @@ struct ConvergencePlanner {
       restoreRefusals, vms.removedNodeRefusals, images(nodeStates).refusals,
       existing.inspectionRefusals,
       upgrades.refusals, nodeStates.compactMap(restarts.reservationRefusal),
-      restarts.drainRefusals(restarting: nodeStates.filter(\.needsRollingRestart).map(\.node)),
     ]
     return vms.machineRefusals(nodeStates).map { Refusal($0) } + broken
       + others.joined().map { Refusal($0) }

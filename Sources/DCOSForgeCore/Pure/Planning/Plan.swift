@@ -67,6 +67,10 @@ package struct Plan: Hashable, Sendable {
   package var keptDisks: [KeptDisk] = []
   /// The packet filter during the run, or nil for an imported cluster that stays open.
   package var packetFilter: PacketFilter?
+  /// The agents whose tasks the plan ends, and what becomes of their apps.
+  package var departures: [NodeName: Departure] = [:]
+  package var apps: [AppOutlook] = []
+  package var drainRecords: [NodeName: DrainRecord] = [:]
   package var commit: Commit?
   package var replacedDisks: [NodeName: String] = [:]
   /// The generation to which `wipe --undo` sets each node back once the steps have succeeded.

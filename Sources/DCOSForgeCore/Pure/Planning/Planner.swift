@@ -69,11 +69,12 @@ package struct Planner: Sendable {
   }
 
   package func plan() -> Plan {
-    var plan = unguardedPlan
+    var plan = AppReview(inventory: inventory, observed: observed).applied(to: unguardedPlan)
     plan.packetFilter = filters.filter
     if let wipe { plan.commit = .wipe(wipe) }
     for nodeState in nodeStates {
       plan.replacedDisks[nodeState.node.name] = nodeState.replacedDisk(inventory)
+      plan.drainRecords[nodeState.node.name] = nodeState.drain
     }
     plan.needsConfirmation = blueprint.request.needsConfirmation(plan.losses)
     if let refusal = Guards(inventory: inventory, observed: beforeCommit, plan: plan).refusal {
@@ -94,6 +95,8 @@ package struct Planner: Sendable {
     case .undoWipe:
       UndoPlanner(review: UndoReview(inventory: inventory, observed: observed), step: step).plan()
     case .power(let action, let nodes): power.plan(action, of: nodes)
+    case .drain(let agents, _): power.drainPlan(of: agents)
+    case .undoDrain(let agents): power.undoDrainPlan(of: agents)
     case .repair(.start): power.startPlan()
     case .repair(.insideNodes(let problems, let awaitsHealth)):
       RepairPlanner(spec: file, step: step).plan(problems, awaitsHealth: awaitsHealth)

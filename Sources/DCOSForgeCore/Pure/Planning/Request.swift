@@ -10,6 +10,9 @@ package struct Request: Hashable, Sendable {
     /// The first part of `wipe --undo`, which removes the VMs and blank disks of a wipe.
     case undoWipe([NodeName])
     case power(PowerAction, [NodeName])
+    /// Without a reason, an agent that is already drained keeps its own.
+    case drain([NodeName], reason: String?)
+    case undoDrain([NodeName])
     case repair(RepairRound = .machines(rebooting: []))
     case restore(Restoration)
     case snapshot(SnapshotPhase, name: String)
@@ -39,9 +42,15 @@ package struct Request: Hashable, Sendable {
   }
 
   package private(set) var action: Action
-  /// Whether to skip safety checks and drains, and power off guests that do not shut down.
+  /// Whether to skip safety checks and a wipe's drains, and power off guests that do not shut down.
   package let force: Bool
+  /// Whether an upgrade drains the agents, although their tasks would outlive it.
   package let drains: Bool
+  /// Whether a drain goes on when an app cannot spare a replica.
+  package let allowsDowntime: Bool
+  package let patch: Patch
+  /// The nodes that the command line names one by one, which start even if they are drained.
+  package let named: Set<NodeName>
   /// Whether DC/OS may be changed in place in ways that its documentation does not cover.
   package let acceptsRisk: Bool
   /// Whether VMs may start from a prepared layer, and a wipe builds one.
@@ -50,15 +59,20 @@ package struct Request: Hashable, Sendable {
   package let replacesMissingDisks: Bool
 
   package init(
-    _ action: Action = .up(), force: Bool = false, drains: Bool = false, acceptsRisk: Bool = false,
-    usesPreparedLayer: Bool = true, replacesMissingDisks: Bool = false
+    _ action: Action = .up(), force: Bool = false, drains: Bool = false,
+    allowsDowntime: Bool = false, acceptsRisk: Bool = false,
+    usesPreparedLayer: Bool = true, replacesMissingDisks: Bool = false,
+    patch: Patch = Patch(), named: Set<NodeName> = []
   ) {
     self.action = action
     self.force = force
     self.drains = drains
+    self.allowsDowntime = allowsDowntime
     self.acceptsRisk = acceptsRisk
     self.usesPreparedLayer = usesPreparedLayer
     self.replacesMissingDisks = replacesMissingDisks
+    self.patch = patch
+    self.named = named
   }
 
   package func with(action: Action) -> Request {
@@ -74,6 +88,7 @@ package struct Request: Hashable, Sendable {
     case .power(.stop, _): .stop
     case .power(.start, _), .repair(.start): .start
     case .power(.restart, _): .restart
+    case .drain, .undoDrain: .drain
     case .repair: .repair
     case .restore: .restore
     case .snapshot: .snapshot
@@ -94,6 +109,13 @@ package struct Request: Hashable, Sendable {
   package var reimaging: [NodeName] { if case .reimage(let agents) = action { agents } else { [] } }
 
   package var undoing: [NodeName] { if case .undoWipe(let nodes) = action { nodes } else { [] } }
+
+  package var drainTargets: [NodeName] {
+    switch action {
+    case .drain(let agents, _), .undoDrain(let agents): agents
+    default: []
+    }
+  }
 
   package var rebooting: Set<NodeName> {
     if case .repair(.machines(let nodes)) = action { nodes } else { [] }
@@ -131,7 +153,7 @@ package struct Request: Hashable, Sendable {
   func needsConfirmation(_ losses: [Loss]) -> Bool {
     switch action {
     case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _), .rotateKeys: true
-    case .power, .repair(.start): !losses.isEmpty
+    case .power, .drain, .undoDrain, .repair(.start): !losses.isEmpty
     case .up, .repair, .undoWipe: losses.contains(where: \.needsConsent)
     // `snapshot delete` needs no confirmation for the snapshot itself, which the operator named.
     case .snapshot: losses.contains { $0.losesData && $0.key.object == .data }

@@ -226,7 +226,7 @@ struct SimulationDriver {
     run(command, .power(action, Set(names)), scenario.interruption) { context in
       try await Workflow(
         Request(
-          .power(action, names), drains: action == .restart && spec.dcos.version.drainsAgents),
+          .power(action, names)),
         WantedCluster(spec: spec, keys: keys.current), context: context
       ).run(delegate: delegate)
     }

@@ -31,7 +31,8 @@ import Testing
     case .repair(.machines): [.keys, .lastCopy, .masterQuorum]
     case .repair(.start), .repair(.insideNodes): []
     case .restore: [.keys, .hypervisors]
-    case .undoWipe: [.selection]
+    case .undoWipe, .drain: [.selection]
+    case .undoDrain: []
     case .deleteDisks: [.hypervisors]
     case .snapshot(.create, _): [.keys, .lastCopy]
     case .snapshot(.restore, _), .rotateKeys: [.keys]
@@ -55,7 +56,9 @@ import Testing
       .restore(Restoration(backup)), .deleteDisks([VolumeID("a", in: "shared", on: "hv3")]),
       .destroy(keepsImage: false), .rotateKeys,
     ]
-    return actions + PowerAction.allCases.map { .power($0, nodes) }
+    let agents = [Samples.name("lxb001")]
+    return actions + [.drain(agents, reason: nil), .undoDrain(agents)]
+      + PowerAction.allCases.map { .power($0, nodes) }
       + phases.map { .snapshot($0, name: "a") }
   }
 

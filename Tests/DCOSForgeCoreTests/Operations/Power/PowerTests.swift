@@ -84,7 +84,7 @@ import Testing
     #expect(refusal?.observed == "m5: was not queried")
     #expect(quorum.refusal(restarting: masters[4].name, of: Samples.spec) == nil)
     #expect(
-      quorum.order(mesosLeader: masters[0].name).map(\.description) == [
+      quorum.order(mesosLeader: masters[0].name, isRolling: true).map(\.description) == [
         "m5", "m2", "m3", "m4", "m1",
       ])
   }
@@ -97,9 +97,10 @@ import Testing
       let running = world.nodes.count(where: \.runsZooKeeper)
       return down.count > 1 || running < 2 ? "\(down) are down, \(running) masters run" : nil
     }
+    let mesosLeader = healthy.ensemble.mesosLeader.flatMap(healthy.name)?.description
     #expect(try bench.power(.restart, force: force).status == .success)
     let order = bench.objects(of: "start-domain")
-    #expect(order.first == "lxcm02" && order[3] == leader)
+    #expect(order.first == "lxcm02" && order[3] == mesosLeader)
     #expect(order.suffix(3) == ["lxb001", "lxb002", "lxb003"])
   }
 
@@ -161,30 +162,6 @@ import Testing
       return text.hasPrefix("still running after") && text.contains("powering off at 5m")
     }
     #expect(shown == 9)
-  }
-
-  @Test func upReactivatesAnAgentLeftDrainedByARestartCommandKilledAtAnyPoint() throws {
-    expectError(.refused, "agents of DC/OS 1.11.2 cannot be drained") {
-      try bench.power(.restart, ["lxb001"], drain: true)
-    }
-    var spec = Samples.spec
-    spec.dcos.version = DCOSVersion(2, 1, 0)
-    let first = try Bench.installed(spec)
-    let world = first.cluster.state
-    let report = try first.power(.restart, ["lxb001"], drain: true)
-    #expect(report.status == .success)
-    #expect("\(report.records[0].outcome)".contains("drained; started; reactivated; back after"))
-    let count = first.cluster.state.changes - world.changes
-    #expect(count == 6)
-    for change in TestSize.sample(1...count) {
-      let bench = Bench(SimulatedCluster(beginningWith: world, seed: 1, faults: .none), spec: spec)
-      #expect(throws: Simulation.Failure.self) {
-        try bench.power(.restart, ["lxb001"], drain: true, killAtChanges: world.changes + change)
-      }
-      #expect(try bench.up().status == .success, "change \(change)")
-      #expect(bench.cluster.state.ensemble.drained.isEmpty, "change \(change)")
-      #expect(try bench.metadata("lxb001").hasNoPendingWork)
-    }
   }
 
   @Test func upOfAStoppedClusterStartsAllVMsInParallelAndChangesNothingElse() throws {

@@ -33,6 +33,7 @@ struct Judge {
     try checkContent()
     try checkSnapshots()
     try checkRecords()
+    try checkApps()
     if run.succeeded { try checkSuccess() }
     if command.isUndo { try checkUndo() }
   }
@@ -119,6 +120,22 @@ struct Judge {
     }
   }
 
+  // MARK: apps
+
+  private func checkApps() throws(Violation) {
+    // These commands take everything down, and no plan can name the apps without Marathon.
+    guard !["destroy", "snapshot"].contains(command.name), before.elected?.isRecovered == true,
+      before.faults.isEmpty
+    else { return }
+    for (name, app) in before.marathon.replicated {
+      let minimum = min(app.instances - 1, before.servingCount(of: app))
+      guard after.marathon.replicated[name]?.fewestServing ?? 0 < minimum,
+        !listed.contains(Loss.Key(.interrupt, .app("/" + name), of: nil))
+      else { continue }
+      throw Violation("takes an app below its minimum without saying so", name)
+    }
+  }
+
   // MARK: truth
 
   func check(backup: SimulatedData) throws(Violation) {
@@ -147,6 +164,7 @@ struct Judge {
       || command.has("--keep-data-disks")
     for node in spec.nodes where !uninspected.contains(node.name) {
       let machine = after.node(node.name)
+      if after.isDrained(node), command.name != "stop" { continue }
       if promisesHealth, !after.serves(node) {
         throw Violation("exits with 0 although a node does not serve", "\(node.name)")
       }
@@ -221,6 +239,10 @@ extension SimulatedWorld {
     earlier.nodes.contains { $0.installedRole == .master && node($0.name)?.disk == $0.disk }
   }
 
+  func isDrained(_ node: NodeSpec) -> Bool {
+    self.node(node.name).flatMap { domains.on(disk: $0.disk) }?.record.metadata?.drain != nil
+  }
+
   /// Returns whether the node does its job: an agent takes tasks, and a master can be relied on.
   func serves(_ node: NodeSpec) -> Bool {
     guard let machine = self.node(node.name), machine.isUp else { return false }
@@ -228,7 +250,7 @@ extension SimulatedWorld {
     case .bootstrap: true
     case .master: ensemble.serving.contains(node.address)
     case .agent, .publicAgent:
-      ensemble.registered.contains(node.address) && !ensemble.drained.contains(node.address)
+      offeringAgents.contains(node.address) && !isInMaintenance(node.address)
     }
   }
 }

@@ -73,7 +73,13 @@ struct MoveGenerator {
 
   static func moves(seed: UInt64, for spec: ClusterSpec) -> [Move] {
     var generator = MoveGenerator(spec: spec, draw: SeededGenerator(seed: seed, stream: "moves"))
-    return generator.moves()
+    var moves = generator.moves()
+    guard seed % 5 == 3 else { return moves }
+    for _ in 0..<3 {
+      let line = "drain \(generator.agent())" + generator.option("--undo", percent: 30)
+      moves.insert(contentsOf: generator.run(line), at: generator.draw.index(below: moves.count))
+    }
+    return moves
   }
 
   private init(spec: ClusterSpec, draw: SeededGenerator) {
@@ -171,7 +177,7 @@ struct MoveGenerator {
     case .undo: return run("wipe \(selection()) --undo" + force())
     case .power:
       let action = pick(["stop", "stop", "stop", "start", "start", "restart"])
-      let options = action == "restart" ? option("--drain", percent: 40) : ""
+      let options = action == "restart" ? option("--run true", percent: 40) : ""
       return run("\(action) \(selection(all: 50))" + options + (action == "start" ? "" : force()))
     case .snapshot: return run("snapshot \(pick(["create", "create", "restore", "delete"])) old")
     case .erase:

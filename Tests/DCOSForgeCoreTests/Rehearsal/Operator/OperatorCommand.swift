@@ -46,6 +46,7 @@ struct OperatorCommand: Sendable {
     case ("wipe", _) where isUndo: .undo(Set(nodes))
     case ("wipe", _): has("--keep-data-disks") ? .reimage(Set(nodes)) : .wipe(Set(nodes))
     case ("up", _) where namesNodes || has("--until"): .partialUp
+    case ("drain", _): .partialUp
     default: .up(changing: nil)
     }
   }
@@ -60,8 +61,11 @@ struct OperatorCommand: Sendable {
     }
     func workflow(_ action: Request.Action) -> Workflow {
       let request = Request(
-        action, force: has("--force"), drains: has("--drain"), acceptsRisk: true,
-        usesPreparedLayer: !has("--no-prepared-layer"))
+        action, force: has("--force"), drains: has("--drain"),
+        allowsDowntime: has("--allow-downtime"), acceptsRisk: true,
+        usesPreparedLayer: !has("--no-prepared-layer"),
+        patch: Patch(run: has("--run") ? "true" : nil),
+        named: Set(namesNodes ? nodes : []))
       return Workflow(request, wanted, context: context)
     }
     if let action = PowerAction(rawValue: name) {
@@ -73,9 +77,13 @@ struct OperatorCommand: Sendable {
       let stage: Stage = has("--until") ? .quorum : .health
       let extent: RunExtent = namesNodes ? .nodes(nodes, until: stage) : .cluster(until: stage)
       return try await workflow(.up(extent)).run(delegate: delegate)
+    case ("drain", _):
+      let action: Request.Action = has("--undo") ? .undoDrain(nodes) : .drain(nodes, reason: nil)
+      return try await workflow(action).run(delegate: delegate)
     case ("repair", "--auto"):
       return try await Repair(
-        wanted, context: context, replacesMissingDisks: has("--replace-missing-disks")
+        wanted, context: context, replacesMissingDisks: has("--replace-missing-disks"),
+        allowsDowntime: has("--allow-downtime")
       ).run(delegate: delegate)
     case ("wipe", _) where isUndo:
       return try await workflow(.undoWipe(nodes)).run(delegate: delegate)
@@ -106,7 +114,7 @@ struct OperatorCommand: Sendable {
       try await snapshots.awaitHealth()
     case ("snapshot", "delete"): try await snapshots.delete(words[2], delegate: delegate)
     case ("plan", _), ("logs", _), ("events", _), ("disks", nil), ("wait", _),
-      ("snapshot", "list"), ("status", _), ("repair", nil):
+      ("snapshot", "list"), ("status", _), ("services", _), ("repair", nil):
       break
     default: throw ForgeError(.internalFault, "is not simulated")
     }

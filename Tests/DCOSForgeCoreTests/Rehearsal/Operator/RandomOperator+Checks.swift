@@ -108,7 +108,8 @@ extension RandomOperator {
   func checkDrainsAreReported() throws {
     let ensemble = cluster.state.ensemble
     let drained = wanted.spec.nodes.filter {
-      ensemble.drained.contains($0.address) && ensemble.registered.contains($0.address)
+      (ensemble.drained.contains($0.address) || cluster.state.isInMaintenance($0.address))
+        && ensemble.registered.contains($0.address)
     }
     guard !drained.isEmpty, case let health = try status(), health.isHealthy else { return }
     let wipes = health.unfinishedWipes.filter { !$0.observed.hasPrefix("it is reinstalled") }

@@ -38,6 +38,7 @@ struct RandomOperator {
   /// The unit that fails if its timer fires during a restore or a rebuild.
   private static let timedUnit = "dcos-cockroachdb-config-change.service"
   private static let repeatRestore = Remedy.Action.fix("restore-interrupted")
+  private static let consents = ["--destroy-volumes", "--allow-downtime"]
 
   var cluster: SimulatedCluster { driver.cluster }
 
@@ -46,6 +47,12 @@ struct RandomOperator {
     scenario.beginning = .healthy
     driver = SimulationDriver(rehearsal, scenario, rehearsal.healthyCluster())
     PlantedContent.plant(on: driver.cluster)
+    if !seed.isMultiple(of: 2) {
+      var app = SimulatedApp(instances: 2, startup: .seconds(100), isPod: seed % 8 > 4)
+      app.check = SimulatedApp.Check.allCases[Int(seed / 2 % 3)]
+      app.isOnePerAgent = seed % 4 == 1
+      driver.cluster.change { $0.deploy(app, as: "web") }
+    }
     backups = OperatorBackups(of: driver.cluster, rehearsal.spec)
   }
 
@@ -145,6 +152,7 @@ struct RandomOperator {
       && interruption == nil && status().isHealthy
     var delegate = driver.delegate
     delegate.isPreapproved = !command.has("</dev/null")
+    cluster.change { $0.resetFewestServing() }
     let before = cluster.state
     let generations = wanted.keys.hosts.mapValues(\.generation)
     var act = command.act
@@ -325,7 +333,7 @@ struct RandomOperator {
         }
       } else if remedy.action == Self.repeatRestore {
         command = "diagnose"
-      } else if remedy.options == "--destroy-volumes" {
+      } else if Self.consents.contains(remedy.options) {
         command += " " + remedy.options
       } else if let line = remedy.arguments {
         command = line
@@ -338,8 +346,9 @@ struct RandomOperator {
     if open.contains(where: { $0.incident.isResolved(by: remedy) }) { return true }
     if node(rerunningUnitBy: remedy) != nil { return true }
     return switch remedy.action {
-    case .run: parse(remedy.arguments ?? "").isSimulated
-    case .retry: ["", "--destroy-volumes"].contains(remedy.options)
+    // The operator can give no app more room.
+    case .run: remedy.arguments != "services" && parse(remedy.arguments ?? "").isSimulated
+    case .retry: ([""] + Self.consents).contains(remedy.options)
     case .revert: !edits.isEmpty
     case Self.repeatRestore, .external(.removeCopy): true
     default: goneAgent(savedBy: remedy) != nil

@@ -100,7 +100,7 @@ struct Bench {
   /// Runs `stop`, `start` or `restart` on the named nodes, or on all nodes if `names` is empty.
   @discardableResult
   func power(
-    _ action: PowerAction, _ names: [String] = [], drain: Bool = false, force: Bool = false,
+    _ action: PowerAction, _ names: [String] = [], force: Bool = false,
     killAtChanges: Int? = nil
   ) throws -> RunReport {
     let keys = wanted.keys
@@ -108,7 +108,7 @@ struct Bench {
     let nodes = spec.nodes.filter { names.isEmpty || names.contains($0.name.description) }
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
       try await Workflow(
-        action, nodes, of: spec, keys: keys, context: cluster.context(of: spec), drain: drain,
+        action, nodes, of: spec, keys: keys, context: cluster.context(of: spec),
         force: force
       ).run()
     }.value

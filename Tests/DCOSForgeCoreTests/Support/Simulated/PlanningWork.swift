@@ -27,3 +27,40 @@ func makePlanningBenchmark(_ count: Int, isInstalled: Bool, on hosts: Int) -> ()
     return plan.steps.count
   }
 }
+
+/// Returns a closure that reads Marathon's listing of ten tasks per agent, and plans and renders a
+/// restart of all agents. It returns the number of apps in the plan.
+func makeDrainPlanningBenchmark(agents count: Int) -> () throws -> Int {
+  var spec = Samples.cluster(masters: 3, agents: count, publicAgents: 0)
+  spec.dcos.version = DCOSVersion(2, 2, 1)
+  let wanted = Samples.wanted(spec)
+  let agents = spec.nodes(.agent)
+  let time = "2024-01-01T00:00:00.000Z"
+  // One app has a replica on every agent, and the others have nine each.
+  let apps = ([Array(0..<count)] + (0..<count).map { Array($0..<$0 + 9) }).enumerated().map {
+    app, places in
+    let tasks = places.map {
+      #"{"id":"a\#(app).\#($0)","host":"\#(agents[$0 % count].address)","state":"TASK_RUNNING","#
+        + #""startedAt":"\#(time)","healthCheckResults":[{"alive":true,"lastSuccess":"\#(time)"}]}"#
+    }
+    return #"{"id":"/a\#(app)","instances":\#(places.count),"healthChecks":[{}],"#
+      + #""tasks":[\#(tasks.joined(separator: ","))]}"#
+  }
+  let output = ClusterQuery.text([
+    (.appStatus, HTTPResult(url: "", text: #"{"apps":[\#(apps.joined(separator: ","))]}"#)),
+    (.podStatus, HTTPResult(url: "", text: "[]")), (.queue, HTTPResult(url: "", text: "{}")),
+  ])
+  let complete = Samples.complete(wanted)
+  return {
+    let result = CommandResult(status: .exited(0), standardOutput: output)
+    var apps = try AppsReport(result, on: wanted.spec.nodes[1]).apps
+    let open = Set(apps.flatMap(\.portsToProbe))
+    for index in apps.indices { apps[index].judge(openPorts: open) }
+    var observed = complete
+    observed.apps = .success(apps)
+    let plan = Planner(wanted, observed: observed, Request(.power(.restart, agents.map(\.name))))
+      .plan()
+    #expect(!PlanText(wanted.spec, plan).lines.isEmpty)
+    return plan.apps.count { $0.gap == nil }
+  }
+}

@@ -83,10 +83,10 @@ final class UnattendedDelegate: RunDelegate {
 extension Workflow {
   init(
     _ action: PowerAction, _ nodes: [NodeSpec], of spec: ClusterSpec, keys: ClusterKeys,
-    context: ForgeContext, drain: Bool = false, force: Bool = false
+    context: ForgeContext, force: Bool = false
   ) {
     self.init(
-      Request(.power(action, nodes.map(\.name)), force: force, drains: drain),
+      Request(.power(action, nodes.map(\.name)), force: force),
       WantedCluster(spec: spec, keys: keys), context: context)
   }
 

@@ -31,7 +31,7 @@ extension Glossary {
     set-resolvers: a VM's network configuration has `network.resolvers`
     record-migration: the disks that a migration left are marked, so that no VM boots from them
     step-clock: a clock that has fallen behind or jumped is stepped
-    reactivate: an agent that was drained for an interrupted restart or wipe gets tasks again
+    reactivate: an agent that was drained gets tasks again
     pre-scripts: the operator's scripts before the prerequisites
     time: the clock is configured and synchronized
     prerequisites: the prerequisites of DC/OS
@@ -80,12 +80,14 @@ extension Glossary {
     attributes: an agent has registered with the attributes of the cluster file
     restart-services: Docker and DC/OS's services use the proxy and the CA certificates
     rejoin: a node that an earlier run resized is back in the cluster
+    check: the command of `restart --check` passes before the first node restarts
     restart: a node is rebooted, with its new size if it has one, and is back in the cluster
     retire: an agent that was removed from the cluster file is drained and undefined; its disks \
     stay
     health: every component is healthy
     trial: a task runs on each new agent
     erase-disks: the old disks of the nodes that this run has wiped are erased
+    finish-patch: no node records an unfinished `restart --run`
     """)
 
   static let stages = Section(

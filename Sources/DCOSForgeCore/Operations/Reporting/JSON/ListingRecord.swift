@@ -28,8 +28,12 @@ package struct NodeListingRecord: Encodable, Sendable {
   package var nodes: [Member]
   /// The agents in the cluster file that Mesos does not list as active.
   package var missing: [String]
+  /// The agents that `drain` keeps out of service, by name, whether or not Mesos lists them.
+  package var drained: [String: DrainRecord]
 
-  package init(_ spec: ClusterSpec, _ listing: NodesReport) {
+  package init(_ spec: ClusterSpec, _ listing: NodesReport, drained: [NodeName: DrainRecord] = [:])
+  {
+    self.drained = Dictionary(uniqueKeysWithValues: drained.map { ("\($0)", $1) })
     cluster = spec.name
     leader = listing.leader
     let names = NodeNames(spec)

@@ -42,6 +42,17 @@ package struct PlanRecord: Codable, Sendable {
     enum CodingKeys: String, CodingKey { case kind, object, node, detail, app, size = "size_bytes" }
   }
 
+  /// A Marathon app or pod with replicas on the agents whose tasks the plan ends.
+  package struct App: Codable, Sendable {
+    package var id: String
+    package var instances: Int
+    package var ready: Int
+    /// The fewest ready replicas that the run leaves.
+    package var minimum: Int
+    /// What happens to the app, unless it stays up.
+    package var gap: String?
+  }
+
   /// The estimated duration of the run, in milliseconds.
   package struct Estimate: Codable, Sendable {
     package var likely: Int64
@@ -68,6 +79,7 @@ package struct PlanRecord: Codable, Sendable {
   package var unseen: [String]
   package var steps: [Step]
   package var losses: [Loss]
+  package var apps: [App]?
   package var kept: [KeptDisksRecord.Disk]
   /// The errors that prevent the plan from running.
   package var refusals: [EventRecord.Failure]
@@ -93,6 +105,10 @@ package struct PlanRecord: Codable, Sendable {
         kind: $0.key.kind.rawValue, object: $0.key.object.name, node: $0.key.node?.description,
         detail: $0.detail, app: $0.app, size: $0.size?.bytes)
     }
+    let outlooks = plan.apps.map {
+      App(id: $0.id, instances: $0.instances, ready: $0.ready, minimum: $0.floor, gap: $0.gap)
+    }
+    apps = outlooks.isEmpty ? nil : outlooks
     kept = plan.keptDisks.map(KeptDisksRecord.Disk.init)
     refusals = plan.refusals.map(EventRecord.Failure.init)
     warnings = plan.warnings

@@ -27,6 +27,8 @@ package struct StatusRecord: Codable, Sendable {
     package var seconds: Double?
     /// The worst state among the node's components.
     package var health: String
+    /// The time and the reason, if `drain` keeps the agent out of service.
+    package var drained: DrainRecord?
     package var components: [Component]
   }
 
@@ -64,6 +66,8 @@ package struct StatusRecord: Codable, Sendable {
   package var unfinishedWipes: [String]?
   /// Whether a restore has begun, and has not run its last step.
   package var unfinishedRestore: Bool?
+  /// The agents that take no tasks or may take none, although `drain` does not keep them out.
+  package var closedAgents: [String]?
   /// The masters, then the agents, then the bootstrap node.
   package var nodes: [Node]
 
@@ -80,6 +84,8 @@ package struct StatusRecord: Codable, Sendable {
     unlistedAgents = health.unlistedAgents.isEmpty ? nil : health.unlistedAgents
     unfinishedWipes = health.unfinishedWipes.isEmpty ? nil : health.unfinishedWipes.map(\.subject)
     unfinishedRestore = health.unfinishedRestore.map { _ in true }
+    let closed = health.nodes.filter { $0.drain == nil && $0.isClosed }.map(\.node.description)
+    closedAgents = closed.isEmpty ? nil : closed
     cause = health.firstCause.map { cause in
       Cause(
         node: cause.node.description, component: cause.component.rawValue,
@@ -92,7 +98,7 @@ package struct StatusRecord: Codable, Sendable {
         address: addresses[node.node]?.description ?? "", machine: node.machine.word,
         zookeeper: node.zooKeeper?.rawValue, dcos: node.release,
         seconds: node.took.map { $0 / .seconds(1) },
-        health: node.state.rawValue.lowercased(),
+        health: node.state.rawValue.lowercased(), drained: node.drain,
         components: node.components.map {
           Component(
             name: $0.component.rawValue, state: $0.state.rawValue.lowercased(),

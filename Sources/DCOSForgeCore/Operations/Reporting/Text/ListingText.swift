@@ -6,24 +6,29 @@ import ForgeSupport
 package struct NodeListingText: Sendable {
   private let spec: ClusterSpec
   private let listing: NodesReport
+  private let drained: [NodeName: DrainRecord]
 
-  package init(_ spec: ClusterSpec, _ listing: NodesReport) {
+  package init(_ spec: ClusterSpec, _ listing: NodesReport, drained: [NodeName: DrainRecord] = [:])
+  {
+    self.drained = drained
     self.spec = spec
     self.listing = listing
   }
 
   package var lines: [String] {
     let names = NodeNames(spec)
-    var table = Table(header: ["NODE", "HOSTNAME", "IP", "ID", "TYPE", "REGION", "ZONE"])
+    let header = ["NODE", "HOSTNAME", "IP", "ID", "TYPE", "REGION", "ZONE"]
+    var table = Table(header: header + (drained.isEmpty ? [] : ["STATE"]))
     for member in listing.members {
       // As in the output of `dcos`, "N/A" marks a value that was not queried, and "None" marks one
       // that is not set.
       let unset = member.kind == .master ? "N/A" : "None"
+      let drain = names[member.ip].flatMap { drained[$0] }
       table.add(
         [
           names[member.ip]?.description ?? "-", member.hostname, member.ip, member.id ?? "N/A",
           member.kind.rawValue, member.region ?? unset, member.zone ?? unset,
-        ].map(\.printable))
+        ].map(\.printable) + (drained.isEmpty ? [] : [drain.map { "drained \($0)" } ?? "-"]))
     }
     return table.lines
   }
@@ -34,7 +39,12 @@ package struct NodeListingText: Sendable {
     if !listing.members.contains(where: { $0.kind == .agent || $0.kind == .publicAgent }) {
       notes.append("no agent has registered yet")
     }
-    let missing = listing.missingAgents(of: spec).map { "\($0.name) (\($0.address))" }
+    let listed = Set(listing.members.map(\.ip))
+    for agent in spec.nodes where !listed.contains("\(agent.address)") {
+      if let drain = drained[agent.name] { notes.append("\(agent.name) is drained \(drain)") }
+    }
+    let missing = listing.missingAgents(of: spec).filter { drained[$0.name] == nil }
+      .map { "\($0.name) (\($0.address))" }
     if !missing.isEmpty {
       notes.append(
         "in the cluster file, but not active in Mesos: " + missing.joined(separator: ", ")

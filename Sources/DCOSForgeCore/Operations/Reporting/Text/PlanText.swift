@@ -49,6 +49,7 @@ package struct PlanText: Sendable {
     if case let losses = LossText(plan.losses).planned, !losses.isEmpty, plan.refusals.isEmpty {
       lines += losses + [""]
     }
+    if case let apps = Self.lines(stayingUp: plan.apps), !apps.isEmpty { lines += apps + [""] }
     if let kept = plan.keptDisks.summary {
       lines.append("\(kept); \(dcosforge: "disks") lists them.")
     }
@@ -60,6 +61,14 @@ package struct PlanText: Sendable {
     }
     lines.append(summary)
     return lines
+  }
+
+  /// Returns the lines for the apps that have no gap. The others are among the losses.
+  package static func lines(stayingUp apps: [AppOutlook]) -> [String] {
+    let groups = apps.filter { $0.gap == nil }.gathered(by: \.promise).map { same in
+      "  \(same.map(\.id).joined(separator: ", ")): \(same[0].promise)"
+    }
+    return groups.isEmpty ? [] : ["Apps that stay up:"] + groups
   }
 
   /// The nodes and resources of a new cluster.

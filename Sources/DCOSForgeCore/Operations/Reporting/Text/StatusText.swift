@@ -69,9 +69,11 @@ package struct StatusText: Sendable {
   /// The verdict and the root cause on one line, for a shell prompt.
   package var short: String {
     let cause = health.obstacle?.summary ?? health.firstCause?.description
+    let drained = health.nodes.filter { $0.drain != nil }.map(\.node)
     return "\(spec.name) \(health.verdict.rawValue)" + (cause.map { ": \($0)" } ?? "")
       + (health.unfinishedWipes.isEmpty ? "" : "; a wipe is unfinished")
       + (health.unfinishedRestore == nil ? "" : "; a restore is unfinished")
+      + (drained.isEmpty ? "" : "; drained: \(drained.nodeSet)")
   }
 
   private var nodeTable: [String] {
@@ -83,7 +85,7 @@ package struct StatusText: Sendable {
       table.add([
         node.node.description, node.role.rawValue, addresses[node.node]?.description ?? "",
         node.machine.word, node.zooKeeper?.rawValue ?? "-", node.took?.brief ?? "-",
-        node.state.rawValue,
+        node.drain == nil ? node.state.rawValue : "DRAINED",
       ])
     }
     return table.lines

@@ -1,22 +1,74 @@
 import ForgeClusterAccess
+import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
+import ForgePlanning
 
-/// The draining and reactivation of a Mesos agent, which stays registered throughout.
+/// The closing of an agent to new tasks, and its reopening, by the means that its DC/OS has:
+/// deactivation from 2.0 on, a maintenance window in 1.12 and 1.13, and in 1.11 only a stop of the
+/// Mesos agent. An agent that `drain` keeps out gets the window too, which outlasts its ID.
 struct AgentMaintenance {
   let agent: NodeSpec
-  /// Whether a drain is recorded in the VM's metadata, so that a later run reactivates the agent.
+  /// Whether a deactivation is recorded in the VM's metadata, so that a later run reverses it.
   var recordsDrain = false
+  /// The advice to append to an error.
+  var alternative = ""
 
-  /// Stops the agent's tasks. The agent receives no new tasks until it is reactivated.
-  func drain(_ context: StepContext) async throws(ForgeError) {
-    try await transition(failure: "drain did not complete", context) {
-      $0.drain == .drained ? .finish : .send(.drain(agent: $0.id))
+  /// Stops the agent's offers. Returns its entry, or nil if Mesos does not list it, and whether it
+  /// is closed.
+  func close(id: String?, _ context: StepContext) async throws(ForgeError)
+    -> (entry: AgentsReport.Agent, isClosed: Bool)?
+  {
+    var found: AgentsReport.Agent?
+    try await transition(failure: "drain did not complete", id: id, context) { listed in
+      found = listed
+      guard let listed, listed.canDrain, !listed.isDeactivated else { return .finish }
+      return .send(.deactivate(agent: listed.id))
+    }
+    guard let entry = found else { return nil }
+    let isKeptOut = try await context.drainRecord(of: agent) != nil
+    guard context.spec.dcos.version.honorsMaintenance, agent.existing == nil,
+      !entry.canDrain || isKeptOut
+    else { return (entry, entry.canDrain) }
+    if !isKeptOut { try await context.machines.record(.drained, of: [agent]) }
+    let schedule = try await context.updateMaintenanceWindow {
+      $0.close(agent.address, hostname: entry.customHostname ?? entry.hostname)
+    }
+    return (entry, entry.canDrain || schedule.closed[agent.address] != nil)
+  }
+
+  /// Kills all tasks that are left, which Mesos cannot cancel.
+  func drain(id: String, _ context: StepContext) async throws(ForgeError) {
+    try await transition(failure: "drain did not complete", id: id, context) { listed in
+      guard let listed, listed.drain == nil else { return .finish }
+      return .send(.drain(agent: listed.id))
     }
   }
 
-  func reactivate(_ context: StepContext) async throws(ForgeError) {
-    try await transition(failure: "reactivation did not complete", context) { listed in
+  /// Stops the Mesos agent until it is reopened, even across reboots.
+  func hold(_ context: StepContext) async throws(ForgeError) {
+    if try await context.drainRecord(of: agent) == nil {
+      try await context.machines.record(.drained, of: [agent])
+    }
+    try await change(.holdAgent(agent.role), context)
+  }
+
+  func release(_ context: StepContext) async throws(ForgeError) {
+    try await change(.releaseAgent(agent.role), context)
+  }
+
+  /// Lets the agent take tasks again, unless `drain` keeps it out.
+  func reopen(_ context: StepContext) async throws(ForgeError) {
+    guard try await context.drainRecord(of: agent) == nil else { return }
+    let version = context.spec.dcos.version
+    let endsDrain = context.blueprint.request.command == .drain
+    if agent.existing == nil, endsDrain || !version.honorsMaintenance { try await release(context) }
+    // The agent's ID may still change until the agent has registered.
+    let id = try await JoinStep(agent: agent).registeredState(context).id
+    var canDrain = false
+    try await transition(failure: "reactivation did not complete", id: id, context) { listed in
+      guard let listed else { return .wait(.unregistered(agent.name)) }
+      canDrain = listed.canDrain
       guard listed.isDeactivated else { return .finish }
       // Reactivating a disconnected agent crashes the Mesos leader in DC/OS 2.0.0 to 2.0.4
       // (MESOS-10116).
@@ -27,23 +79,29 @@ struct AgentMaintenance {
       blocker.advice += " (if it has registered, synchronize the clocks and restart that unit)"
       return .wait(blocker)
     }
+    if version.honorsMaintenance, endsDrain || !canDrain {
+      try await context.updateMaintenanceWindow { $0.closed[agent.address] = nil }
+    }
+    try await context.machines.record(.reactivated, of: agent.existing == nil ? [agent] : [])
+  }
+
+  private func change(_ repair: MesosRepair, _ context: StepContext) async throws(ForgeError) {
+    let result = try await context.run(
+      .repairMesos(repair), on: agent, timeout: context.limits.boot)
+    _ = try MaintenanceReport(result, of: "stopping or starting the Mesos agent", on: agent.name)
   }
 
   private func transition(
-    failure: String, _ context: StepContext,
-    decide: (AgentsReport.Agent) async -> AgentTransition.Action
+    failure: String, id: String?, _ context: StepContext,
+    decide: (AgentsReport.Agent?) async -> AgentTransition.Action
   ) async throws(ForgeError) {
-    let id = try? await context.mesos.state(of: agent).id
     let transition = AgentTransition(
-      agent: agent.name, address: agent.address, failure: failure, recordsDrain: recordsDrain)
+      agent: agent.name, address: agent.address, failure: failure, alternative: alternative,
+      recordsDrain: recordsDrain && agent.existing == nil)
     try await transition.run(
       context.limited(to: context.limits.join),
       list: { (master, _) async throws(ForgeError) in
         try await context.mesos.agents(via: master, id: id)
-      },
-      decide: { listed in
-        guard let listed else { return .wait(.unregistered(agent.name)) }
-        return await decide(listed)
-      })
+      }, decide: decide)
   }
 }

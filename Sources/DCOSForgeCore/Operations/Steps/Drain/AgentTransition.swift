@@ -14,7 +14,7 @@ struct AgentTransition {
   let failure: String
   /// The advice to append to the error if the transition fails.
   var alternative = ""
-  /// Whether a drain is recorded in the VM's metadata, so that a later run reactivates the agent.
+  /// Whether a deactivation is recorded in the VM's metadata, so that a later run reactivates the agent.
   var recordsDrain = false
   /// Whether the agent's VM is running. A new leader also awaits an agent that is off, for ten
   /// minutes, but waiting with it would be in vain.
@@ -134,11 +134,11 @@ struct AgentTransition {
         case .wait(let awaited): blocker = awaited
         case .send(let call):
           defer { lastCall = context.now }
-          if case .drain = call, recordsDrain { try await recordDrain(context) }
+          if case .deactivate = call, recordsDrain { try await recordDrain(context) }
           try await context.gate.incur(losses(of: call)) { () async throws(ForgeError) in
             _ = try await context.mesos.send(call, via: master)
           }
-          if case .drain = call { isDeactivated = true }
+          if case .deactivate = call { isDeactivated = true }
           blocker = Blocker(
             status: "waiting for the Mesos leader \(list.source) to update the agent's state",
             advice: "increase limits.join")
@@ -153,6 +153,7 @@ struct AgentTransition {
 
   private func recordDrain(_ context: StepContext) async throws(ForgeError) {
     let node = NodeSpec(name: agent, role: .agent, address: address)
+    guard try await context.drainRecord(of: node) == nil else { return }
     try await context.machines.record(.drained, of: [node])
   }
 

@@ -1,5 +1,4 @@
 import ForgeClusterAccess
-import ForgeDCOS
 import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
@@ -19,18 +18,18 @@ struct AttributesStep: Step {
       throw ForgeError.stalePlan("DC/OS is not installed", on: agent.name)
     }
     let update = AttributeUpdate(record, of: agent, vm: vm, in: context.spec)
-    let notes = update.isDue ? try await apply(update, context) : []
+    let outcome = update.isDue ? try await apply(update, context) : .changed("recorded")
     if vm != nil {
       let part = context.blueprint.metadata(agent).parts[.attributes]
       try await context.machines.updateMetadata(of: [agent]) { $0.parts[.attributes] = part }
     }
     try await send(.end, update.wanted.text, context)
-    return .changed(notes.isEmpty ? "recorded" : notes.joined(separator: "; "))
+    return outcome
   }
 
   private func apply(
     _ update: AttributeUpdate, _ context: StepContext
-  ) async throws(ForgeError) -> [String] {
+  ) async throws(ForgeError) -> StepOutcome {
     let names = update.names.sorted().joined(separator: ";")
     let isResuming = update.record.pending != nil
     if isResuming { try await send(.begin, names, context) }
@@ -50,15 +49,14 @@ struct AttributesStep: Step {
 
     let target = update.target(state)
     let restart = update.restart(state)
-    if state != nil, context.spec.dcos.version.drainsAgents {
-      if restart == .replace {
-        // Without a drain, Marathon would consider the agent's tasks unreachable until its next
-        // reconciliation.
-        context.progress("draining")
-        try await AgentMaintenance(agent: agent).drain(context)
-      } else if isResuming {
-        try await AgentMaintenance(agent: agent).reactivate(context)
-      }
+    // Only a maintenance window, which outlasts the agent's ID, is left for a later run to remove.
+    let drain = AgentDrain(agent: agent, recordsDrain: false)
+    let maintenance = AgentMaintenance(agent: agent)
+    var warnings: [String] = []
+    if state != nil, restart == .replace {
+      warnings = try await drain.run(context).warnings
+    } else if state != nil, isResuming {
+      try await maintenance.reopen(context)
     }
     if let restart { try await send(restart, target.text, zone: update.zone, context) }
     let running = try await registeredState(context).attributes
@@ -69,9 +67,12 @@ struct AttributesStep: Step {
         next: [.external(.fixNode, "remove what overrides MESOS_ATTRIBUTES in its unit")],
         note: Self.advice, disposition: .final)
     }
+    if restart == .replace { try await maintenance.reopen(context) }
     _ = try await JoinStep(agent: agent).run(context.limited(to: context.limits.join))
-    guard let restart else { return [] }
-    return [update.changes(state).brief, restart == .replace ? "new agent ID" : "same agent ID"]
+    guard let restart else { return .changed("recorded") }
+    return .changed(
+      "\(update.changes(state).brief); \(restart == .replace ? "new" : "same") agent ID",
+      warnings: warnings + (try await drain.finish(context)))
   }
 
   private func registeredState(_ context: StepContext) async throws(ForgeError) -> AgentStateReport

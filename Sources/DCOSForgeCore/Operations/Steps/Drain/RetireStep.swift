@@ -1,5 +1,4 @@
 import ForgeClusterAccess
-import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -20,16 +19,10 @@ struct RetireStep: Step {
       try await context.guardAgent(node, before: "retire")
     }
     let id = node.role.isAgent ? try await recordAgent(node, context) : nil
-    if node.role.isAgent, context.spec.dcos.version.drainsAgents {
-      let limited = context.limited(to: context.limits.join)
-      try await DrainStep(agent: agent).runTransition(
-        node.address, limited, isRunning: vm.record.state == .running
-      ) { listed in
-        guard let listed, listed.canDrain, listed.drain == nil, listed.isActive else {
-          return .finish
-        }
-        return .send(.drain(agent: listed.id))
-      }
+    var warnings: [String] = []
+    if node.role.isAgent, !vm.metadata.hasNeverJoined {
+      let alternative = DrainStep(agent: agent).alternative(context)
+      warnings = try await AgentDrain(agent: node, alternative: alternative).run(context).warnings
     }
     // A master is stopped without checking the quorum, because it may be removed from the
     // cluster only if it has never been part of the quorum.
@@ -43,7 +36,7 @@ struct RetireStep: Step {
       try? await context.gate.upload(
         KeptVolumes(ids: volumes).file, as: names.keptVolumes, on: vm.record.hypervisor)
     }
-    return .changed("retired; its disks are kept")
+    return .changed("retired; its disks are kept", warnings: warnings)
   }
 
   /// Records the agent's ID, and the apps that will wait for its volumes, if Mesos lists it. Returns

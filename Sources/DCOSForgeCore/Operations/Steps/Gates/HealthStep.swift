@@ -80,6 +80,7 @@ struct HealthStep: Step {
         return await watch.pending(
           health.summary, timeout(health, context), failing: health.causes, in: health)
       }
+      var warnings: [String] = []
       do throws(ForgeError) {
         let back = nodes.filter { awaited.contains($0.name) }
         try await context.machines.record(.healthy, of: back)
@@ -87,13 +88,17 @@ struct HealthStep: Step {
         for agent in back where agent.role.isAgent {
           _ = try await ReactivateStep(agent: agent).run(context)
         }
+        let drained = health.nodes.filter { $0.drain != nil }.compactMap {
+          context.spec.node($0.node)
+        }
+        warnings = try await context.keepDrained(drained)
       } catch {
         failure = error
       }
       if let failure { return .pending(failure.summary, failure) }
       if excluded.isEmpty { context.verdict.withLock { [health] in $0 = health } }
       let lines = [health.summary] + health.ignoredFindings.prefix(Self.maximumShownFindings)
-      return .done(.unchanged(lines.joined(separator: "; ")))
+      return .done(.unchanged(lines.joined(separator: "; "), warnings: warnings))
     }
   }
 

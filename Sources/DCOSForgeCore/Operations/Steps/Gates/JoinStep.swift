@@ -7,7 +7,8 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgeSupport
 
-/// A step that waits until the Mesos leader lists the agent as active, with resources.
+/// A step that waits until the Mesos leader lists the agent with resources, as active unless
+/// someone keeps it deactivated.
 struct JoinStep: Step {
   let agent: NodeSpec
 
@@ -15,6 +16,10 @@ struct JoinStep: Step {
   private static let pollCost = Duration.milliseconds(30)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    if !context.spec.dcos.version.honorsMaintenance, try await context.drainRecord(of: agent) != nil
+    {
+      return .unchanged("drained, so the Mesos agent is stopped")
+    }
     var round = 0
     var watch = context.faultWatch
     // In a large cluster, frequent polls would take the host's CPUs from the nodes that still boot.
@@ -72,16 +77,20 @@ struct JoinStep: Step {
   }
 
   private func status(via master: NodeSpec, _ mesos: MesosClient) async -> AgentsReport.Standing {
-    let id: String
+    let state: AgentStateReport
     do throws(ForgeError) {
-      id = try await mesos.state(of: agent).id
+      state = try await mesos.state(of: agent)
     } catch {
       return .notYet(
         [error.summary, error.observed].filter { !$0.isEmpty }.joined(separator: ": "))
     }
-    guard !id.isEmpty else { return .notYet("the Mesos agent has not registered yet") }
+    guard !state.id.isEmpty else { return .notYet("the Mesos agent has not registered yet") }
     do throws(ForgeError) {
-      return try await mesos.agents(via: master, id: id).standing(of: agent.address)
+      let list = try await mesos.agents(via: master, id: state.id)
+      let isBack = list.readable.contains { $0.isDeactivated && $0.isRegistration(of: state) }
+      return isBack
+        ? .joined("the leader \(list.source) lists \(agent.address) as deactivated")
+        : list.standing(of: agent.address)
     } catch {
       return .notYet("cannot query \(master.name): \(error.summary)")
     }

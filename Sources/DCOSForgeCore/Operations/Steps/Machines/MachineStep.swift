@@ -18,6 +18,7 @@ struct MachineStep: Step {
     let machines = context.machines
     var domain = try await machines.definition(of: node)
     domain.metadata = reinstalling ?? domain.metadata
+    domain.metadata.drain = context.drains.records[node.name]
     let domains = try await machines.inventory.domains(of: node.name)
     let transition = context.blueprint.transition(node, among: domains)
     switch transition {
@@ -198,7 +199,7 @@ struct MachineStep: Step {
       try await machines.createDataDisks(of: domain)
     }
     try await machines.growDisks(of: domain, for: node, from: nil)
-    if node.role.isAgent, context.spec.dcos.version.drainsAgents {
+    if node.role.isAgent, context.spec.dcos.version.honorsMaintenance {
       try domain.metadata.apply(.drained)
     }
     try await context.gate.define(domain, on: machines.placement[node.name])

@@ -3,26 +3,25 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// A step that reactivates an agent that a run has drained.
+/// A step that reopens an agent that a run has drained. `drain --undo` reopens it whoever closed it.
 struct ReactivateStep: Step {
   let agent: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    guard try await context.machines.vm(of: agent).metadata.has(.reactivation) else {
-      return .unchanged("not drained")
+    let metadata = try await context.machines.findVM(of: agent.name)?.metadata
+    if case .undoDrain = context.blueprint.request.action {
+      try await context.machines.updateMetadata(of: [agent]) { (metadata) throws(ForgeError) in
+        try metadata.endDrain()
+      }
+    } else if metadata?.has(.reactivation) == false || metadata?.drain != nil {
+      return .unchanged("not drained by a run")
     }
     // An agent that has returned to a broken installation never registers.
     guard (try? await context.facts(of: agent))?.dcos.isFinished != false else {
       return .unchanged("DC/OS is not installed")
     }
-    try await reactivate(context)
-    try await context.machines.record(.reactivated, of: [agent])
+    try await AgentMaintenance(agent: agent).reopen(
+      context.limited(to: context.limits.quorum + context.limits.join))
     return .changed("reactivated")
-  }
-
-  func reactivate(_ context: StepContext) async throws(ForgeError) {
-    // The agent's ID may still change until the agent has registered.
-    _ = try await JoinStep(agent: agent).registeredState(context)
-    try await AgentMaintenance(agent: agent).reactivate(context)
   }
 }

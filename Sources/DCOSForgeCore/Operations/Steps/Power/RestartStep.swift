@@ -26,20 +26,30 @@ struct RestartStep: Step {
       try await context.guardQuorum(without: node, before: "restart")
       if isMember, mode != .forced { try await context.guardAgent(node, before: "restart") }
     }
-    var outcomes: [StepOutcome] = []
-    if isMember, node.role.isAgent, vm.record.state == .running,
-      context.blueprint.request.drains
-    {
-      context.progress("draining")
-      try await AgentMaintenance(agent: node, recordsDrain: true).drain(context)
-      outcomes.append(.changed("drained"))
+    let patch = context.blueprint.request.patch
+    let isInstalledAgent = isMember && node.role.isAgent
+    let drain = AgentDrain(agent: node, isBrief: patch.run == nil, holdsAgent: patch.run != nil)
+    if patch.run != nil, vm.record.state != .running {
+      _ = try await StartStep(node: node, appliesChanges: false).run(context)
+      try await waitForBoot(context)
+    }
+    var outcomes = isInstalledAgent ? [try await drain.run(context)] : []
+    do throws(ForgeError) {
+      if let line = patch.run, !context.forge.stop.isRaised {
+        context.progress("running the command of --run")
+        try await context.runCommand(line, ofOption: "--run", on: node)
+        outcomes.append(.changed("ran the command"))
+        if mode != .forced { try await context.guardQuorum(without: node, before: "restart") }
+      }
+      if context.forge.stop.isRaised { throw .stopped }
+    } catch {
+      throw isInstalledAgent ? await drain.reopening(after: error, context) : error
     }
 
     _ = try await StopStep(node: node, mode: mode, isRestart: true).run(context)
     let stopped = context.now
     outcomes.append(try await StartStep(node: node, appliesChanges: appliesChanges).run(context))
-    context.progress("booting")
-    _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
+    try await waitForBoot(context)
     if context.blueprint.isDue(.login, in: vm.metadata) {
       outcomes.append(try await AuthorizedKeysStep(node: node).run(context))
     }
@@ -54,15 +64,20 @@ struct RestartStep: Step {
         .step, "has restarted, but its DC/OS installation is broken", on: "\(node.name)",
         observed: why, next: [.repair], disposition: .final, code: .leftovers)
     }
-    if isMember, node.role.isAgent {
-      outcomes.append(try await ReactivateStep(agent: node).run(context))
+    if isInstalledAgent { outcomes.append(try await ReactivateStep(agent: node).run(context)) }
+    if mustRejoin || isInstalledAgent { _ = try await RejoinStep(node: node).run(context) }
+    outcomes.append(.changed("back after \(context.now.since(stopped).brief)"))
+    let warnings = outcomes.flatMap(\.warnings) + (try await drain.finish(context))
+    _ = try await CheckStep(node: node, timeout: min(Patch.checkTimeout, context.limits.health))
+      .run(context)
+    if let record = patch.record(at: context.wallSeconds) {
+      try await context.machines.updateMetadata(of: [node]) { $0.patch = record }
     }
-    let isInstalledAgent = isMember && node.role.isAgent
-    if mustRejoin || isInstalledAgent {
-      _ = try await RejoinStep(node: node).run(context)
-    }
-    let notes = outcomes.compactMap { if case .changed(let text) = $0 { text } else { nil } }
-    return .changed(
-      (notes + ["back after \(context.now.since(stopped).brief)"]).joined(separator: "; "))
+    return .changed(outcomes.compactMap(\.change).joined(separator: "; "), warnings: warnings)
+  }
+
+  private func waitForBoot(_ context: StepContext) async throws(ForgeError) {
+    context.progress("booting")
+    _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
   }
 }

@@ -12,9 +12,13 @@ struct RestartServicesStep: Step {
     let due = try await staleUnits(context)
     guard !due.isEmpty else { return .unchanged("already restarted") }
     if node.role.isAgent { try await context.guardAgent(node, before: "restart its services") }
+    let drain =
+      node.role.isAgent && due.contains(Preparation.dockerUnit) ? AgentDrain(agent: node) : nil
+    var warnings = try await drain?.run(context).warnings ?? []
     let result = try await context.run(
       .restartUnits(due), on: node, timeout: context.limits.install)
     _ = try MaintenanceReport(result, of: "restarting services", on: node.name)
+    if drain != nil { _ = try await ReactivateStep(agent: node).run(context) }
     if let unit = try await staleUnits(context).first {
       throw ForgeError(
         .step, "\(unit) has restarted with another proxy than proxy.url", on: node.name.description,
@@ -24,7 +28,8 @@ struct RestartServicesStep: Step {
     if node.role.isAgent {
       _ = try await JoinStep(agent: node).run(context.limited(to: context.limits.join))
     }
-    return .changed("restarted \(due.joined(separator: ", "))")
+    warnings += try await drain?.finish(context) ?? []
+    return .changed("restarted \(due.joined(separator: ", "))", warnings: warnings)
   }
 
   private func staleUnits(_ context: StepContext) async throws(ForgeError) -> [String] {

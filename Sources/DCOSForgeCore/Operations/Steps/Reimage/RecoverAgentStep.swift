@@ -12,7 +12,9 @@ struct RecoverAgentStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let metadata = try await context.machines.vm(of: agent).metadata
-    try await ReactivateStep(agent: agent).reactivate(context.limited(to: context.limits.join))
+    let limited = context.limited(to: context.limits.join)
+    _ = try await JoinStep(agent: agent).registeredState(limited)
+    try await AgentMaintenance(agent: agent).reopen(limited)
     let found = try await context.mesos.state(of: agent).volumes.map(\.id)
     let missing = volumes.subtracting(found).sorted()
     guard missing.isEmpty else {
@@ -33,6 +35,7 @@ struct RecoverAgentStep: Step {
     _ = try await JoinStep(agent: agent).run(context.limited(to: context.limits.join))
     try await AgentCheckpoint(agent, context).discard()
     try await context.machines.record(.recovered, of: [agent])
-    return .changed("back with \(found.count.of("persistent volume"))")
+    let warnings = try await AgentDrain(agent: agent).finish(context)
+    return .changed("back with \(found.count.of("persistent volume"))", warnings: warnings)
   }
 }

@@ -1,5 +1,4 @@
 import ForgeClusterAccess
-import ForgeDCOS
 import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
@@ -18,13 +17,14 @@ struct ReimageStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
     let isResumed = try await machines.vm(of: agent).metadata.isReimaging
+    var warnings: [String] = []
     if !isResumed {
       if !isForced { try await context.guardAgent(agent, before: "reimage") }
       // Discard any saved Mesos checkpoint, which may remain if restoring a snapshot canceled an
       // earlier `wipe --keep-data-disks`.
       try await AgentCheckpoint(agent, context).discard()
       // Drain before the wipe is committed below, because a drained agent can be reactivated.
-      if savesCheckpoint { try await drain(context) }
+      if savesCheckpoint { warnings = try await drain(context) }
       if context.forge.stop.isRaised { throw .stopped }
     }
     try await machines.updateMetadata(of: [agent]) { (metadata) throws(ForgeError) in
@@ -33,17 +33,18 @@ struct ReimageStep: Step {
     }
     let metadata = try await machines.vm(of: agent).metadata
     if metadata.lifecycle.reimage == .agreed {
-      if isResumed { try await drain(context) }
+      if isResumed { warnings = try await drain(context) }
       try await AgentCheckpoint(agent, context).save()
       try await machines.record(.checkpointSaved, of: [agent])
     }
     let mode: StopMode = isForced || !metadata.hasCompletedFirstBoot ? .forced : .graceful
     _ = try await StopStep(node: agent, mode: mode).run(context)
     try await erase(try await machines.vm(of: agent), context)
-    return .changed("erased the system disk")
+    return .changed("erased the system disk", warnings: warnings)
   }
 
-  private func drain(_ context: StepContext) async throws(ForgeError) {
+  /// Returns the drain's warnings.
+  private func drain(_ context: StepContext) async throws(ForgeError) -> [String] {
     do throws(ForgeError) {
       _ = try await StartStep(node: agent, appliesChanges: false).run(context)
       _ = try await ReachableStep(node: agent).waitForBoot(context.limited(to: context.limits.boot))
@@ -52,15 +53,10 @@ struct ReimageStep: Step {
       error.next.append(.reimageWithoutCheckpoint(agent.name))
       throw error
     }
-    if !isForced, context.spec.dcos.version.drainsAgents {
-      try await DrainStep(agent: agent.name).runTransition(
-        agent.address, context.limited(to: context.limits.join),
-        skippedBy: "--keep-data-disks --force"
-      ) { entry in
-        guard let entry, entry.canDrain, entry.isActive else { return .finish }
-        return .send(.drain(agent: entry.id))
-      }
-    }
+    guard !isForced else { return [] }
+    let alternative = DrainStep(agent: agent.name).alternative(
+      context, skippedBy: "--keep-data-disks --force")
+    return try await AgentDrain(agent: agent, alternative: alternative).run(context).warnings
   }
 
   private func erase(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {

@@ -16,7 +16,7 @@ struct ResumeAgentStep: Step {
     try await checkpoint.resumeAgent()
     try await context.machines.updateMetadata(of: [agent]) { (metadata) throws(ForgeError) in
       try metadata.apply(.reimageCanceled)
-      if context.spec.dcos.version.drainsAgents { try metadata.apply(.drained) }
+      if context.spec.dcos.version.honorsMaintenance { try metadata.apply(.drained) }
     }
     return .changed("runs on its system disk again")
   }

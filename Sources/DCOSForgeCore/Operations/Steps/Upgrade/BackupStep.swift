@@ -13,7 +13,12 @@ internal import FoundationEssentials
 /// A step that copies what an upgrade could lose from every node to the state directory.
 struct BackupStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let members = context.spec.members
+    var members: [NodeSpec] = []
+    for node in context.spec.members {
+      // A drained agent that is off is not upgraded.
+      let vm = try await context.machines.findVM(of: node.name)
+      if vm?.metadata.drain == nil || vm?.record.state == .running { members.append(node) }
+    }
     let backup = NodeBackup(context.spec, connections: context.connections)
     try await context.waitForQuorum()
     context.progress("backing up ZooKeeper")

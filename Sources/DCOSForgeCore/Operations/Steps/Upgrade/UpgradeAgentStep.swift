@@ -17,21 +17,33 @@ struct UpgradeAgentStep: Step {
     if isFirstBatch { try await waitForHealthyMasters(context) }
     do throws(ForgeError) {
       var state = try? await context.mesos.state(of: agent)
-      if context.blueprint.request.drains, state != nil {
-        try await drain(context)
+      if state == nil, try await context.drainRecord(of: agent) != nil {
+        return try await upgradeStoppedAgent(context)
+      }
+      let drain =
+        context.blueprint.request.drains && state != nil
+        ? AgentDrain(agent: agent, recordsDrain: false) : nil
+      var warnings: [String] = []
+      if let drain {
+        // The upgrade is recorded before the drain, so that a later run reactivates the agent even
+        // if this run fails.
+        try await upgrade.checkpoint(.begin, on: agent, context)
+        warnings = try await drain.run(context).warnings
         state = try? await context.mesos.state(of: agent)
       }
       let before = try await recordTasks(state, context)
       let report = try await upgrade.apply(on: agent, showsProgress: true, context)
       let tasks = try await waitForRecovery(of: before, context)
-      if context.spec.dcos.version.drainsAgents {
-        try await AgentMaintenance(agent: agent).reactivate(context)
+      let limited = context.limited(to: context.limits.join)
+      if context.spec.dcos.version.drainsAgents || drain != nil {
+        try await AgentMaintenance(agent: agent).reopen(limited)
       }
-      _ = try await JoinStep(agent: agent).run(context)
+      _ = try await JoinStep(agent: agent).run(limited)
       try await upgrade.checkpoint(.end, on: agent, context)
+      warnings += report.warnings + (try await drain?.finish(context) ?? [])
       let text = "\(report.summary); \(tasks)"
       return report.changed
-        ? .changed(text, warnings: report.warnings) : .unchanged(text, warnings: report.warnings)
+        ? .changed(text, warnings: warnings) : .unchanged(text, warnings: warnings)
     } catch {
       guard await mayBeDeactivated(context) else { throw error }
       let notice =
@@ -52,12 +64,12 @@ struct UpgradeAgentStep: Step {
     ) { $0.isHealthy ? nil : $0.summary }
   }
 
-  private func drain(_ context: StepContext) async throws(ForgeError) {
-    context.progress("draining; the agent is deactivated until its upgrade is complete")
-    // The upgrade is recorded before the drain, so that a later run reactivates the agent even if
-    // this run fails.
+  /// Upgrades a drained node whose Mesos agent is stopped, and so has nothing to recover.
+  private func upgradeStoppedAgent(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     try await upgrade.checkpoint(.begin, on: agent, context)
-    try await AgentMaintenance(agent: agent).drain(context)
+    let report = try await upgrade.apply(on: agent, showsProgress: true, context)
+    try await upgrade.checkpoint(.end, on: agent, context)
+    return .changed(report.summary, warnings: report.warnings)
   }
 
   /// Stores the agent's ID and tasks on the node, and returns them. An agent whose upgrade was
@@ -111,7 +123,8 @@ struct UpgradeAgentStep: Step {
 
   /// Returns whether the agent is deactivated or, if that is unknown, whether this run drains.
   private func mayBeDeactivated(_ context: StepContext) async -> Bool {
-    guard context.spec.dcos.version.drainsAgents else { return false }
+    guard context.spec.dcos.version.drainsAgents, (try? await context.drainRecord(of: agent)) == nil
+    else { return false }
     for master in context.spec.nodes(.master) where !context.forge.stop.isRaised {
       guard let list = try? await context.mesos.agents(via: master), list.agents != nil
       else { continue }

@@ -34,11 +34,14 @@ struct UpgradeGateStep: Step {
       if let path = QuorumGuard(spec.nodes(.master), health: health).blockedPaths.first {
         return .pending(path, refusal("not ready", path, on: spec.name))
       }
-      return await blocker(context) ?? .done(.unchanged("\(health.summary); no deployments"))
+      return await blocker(health, context)
+        ?? .done(.unchanged("\(health.summary); no deployments"))
     }
   }
 
-  private func blocker(_ context: StepContext) async -> PollResult<StepOutcome>? {
+  private func blocker(_ health: ClusterHealth, _ context: StepContext) async -> PollResult<
+    StepOutcome
+  >? {
     func pending(_ status: String, on subject: String) -> PollResult<StepOutcome> {
       .pending(status, refusal("not ready", status, on: subject))
     }
@@ -48,8 +51,7 @@ struct UpgradeGateStep: Step {
         return pending(
           "Marathon is deploying \(deployments.joined(separator: ", "))", on: "Marathon")
       }
-      // No agent may be deactivated before the upgrade starts, because the upgrade assumes that
-      // every deactivated agent is one that it drained, and reactivates them all.
+      // Only `drain` may have deactivated an agent, because the upgrade reactivates all others.
       let list = try await context.mesos.agents(via: context.spec.nodes(.master)[0])
       guard let agents = list.agents else { return pending(list.source, on: "Mesos") }
       let unlisted = list.unlisted(in: context.spec, leaving: leaving)
@@ -58,9 +60,20 @@ struct UpgradeGateStep: Step {
       {
         return .failed(error)
       }
-      let hosts = Set(excused.map(\.description))
-      return agents.first { $0.isDeactivated && !hosts.contains($0.hostname) }.map {
-        pending("\($0.hostname) is deactivated and gets no tasks", on: "Mesos")
+      let drained = health.nodes.filter { $0.drain != nil }.compactMap {
+        context.spec.node($0.node)
+      }
+      let hosts = Set((excused + drained.map(\.address)).map(\.description))
+      return agents.first { $0.isDeactivated && !hosts.contains($0.hostname) }.map { agent in
+        let status = "\(agent.hostname) is deactivated and gets no tasks"
+        var error = refusal("not ready", status, on: "Mesos")
+        if let name = context.spec.nodes.first(where: { "\($0.address)" == agent.hostname })?.name {
+          error.next = [
+            .run(["drain", name], to: "keep it out of service"),
+            .run(["drain", name, "--undo"], to: "return it"),
+          ]
+        }
+        return .pending(status, error)
       }
     } catch {
       return .pending(error.summary, refusal("not ready", error.description, on: "Marathon"))

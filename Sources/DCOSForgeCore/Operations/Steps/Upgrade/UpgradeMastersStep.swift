@@ -61,7 +61,7 @@ struct UpgradeMastersStep: Step {
   }
 
   /// Chooses an unhealthy master, because its upgrade was interrupted, or else one that leads
-  /// neither ZooKeeper nor Mesos, or else a leader.
+  /// neither ZooKeeper nor Mesos. Mesos's leader comes last, so that it changes only once.
   private func choose(
     among remaining: [NodeSpec], _ health: ClusterHealth, _ context: StepContext
   ) async -> NodeSpec {
@@ -73,7 +73,7 @@ struct UpgradeMastersStep: Step {
     return remaining.first { node in
       node.address.description != leader
         && !health.nodes.contains { $0.node == node.name && $0.zooKeeper == .leader }
-    } ?? remaining[0]
+    } ?? remaining.first { $0.address.description != leader } ?? remaining[0]
   }
 
   private func blocker(

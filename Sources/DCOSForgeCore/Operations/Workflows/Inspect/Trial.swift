@@ -23,7 +23,8 @@ package struct Trial: Sendable {
   }
 
   package func run(given health: ClusterHealth) async throws(ForgeError) -> [TrialResult] {
-    let agents = spec.nodes.filter(\.role.isAgent)
+    let drained = Set(health.nodes.filter { $0.drain != nil }.map(\.node))
+    let agents = spec.nodes.filter { $0.role.isAgent && !drained.contains($0.name) }
     if let reason = await obstacle(health) {
       return agents.map { TrialResult($0.name, .notTested, reason) }
     }

@@ -28,6 +28,7 @@ struct PlanRunner: Sendable {
     let losses = plan.losses
     try await check(prepared)
     delegate.show(losses)
+    delegate.show(plan.apps)
     guard plan.needsConfirmation || delegate.isAttended && !losses.isEmpty else {
       return (prepared, Consent(to: losses, and: scopeWithoutPrompt))
     }
@@ -138,7 +139,7 @@ struct PlanRunner: Sendable {
     return report
   }
 
-  /// Reactivates the agents that a stopped or failed wipe drained but did not get to wipe. If the
+  /// Reactivates the agents that a stopped or failed run drained but did not take down. If the
   /// run is killed, the next `up`, `start` or `repair` does that.
   private func reactivateUntouchedAgents(
     after report: RunReport, of prepared: PreparedRun, show: @Sendable (Plan) -> Void

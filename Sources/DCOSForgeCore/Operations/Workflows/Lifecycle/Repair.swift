@@ -14,10 +14,11 @@ package struct Repair: Sendable {
 
   package init(
     _ wanted: WantedCluster, context: ForgeContext, usesPreparedLayer: Bool = true,
-    replacesMissingDisks: Bool = false
+    replacesMissingDisks: Bool = false, allowsDowntime: Bool = false
   ) {
     let request = Request(
-      .repair(), usesPreparedLayer: usesPreparedLayer, replacesMissingDisks: replacesMissingDisks)
+      .repair(), allowsDowntime: allowsDowntime, usesPreparedLayer: usesPreparedLayer,
+      replacesMissingDisks: replacesMissingDisks)
     workflow = Workflow(request, wanted, context: context)
   }
 

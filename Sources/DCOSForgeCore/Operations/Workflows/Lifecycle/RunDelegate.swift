@@ -28,6 +28,8 @@ package protocol RunDelegate: Sendable {
 
   func show(_ losses: [Loss])
 
+  func show(_ apps: [AppOutlook])
+
   /// Says that the run that has just ended was only the first of an undo.
   func showUndoContinues()
 
@@ -51,6 +53,7 @@ package protocol RunDelegate: Sendable {
 
 extension RunDelegate {
   package var canConfirm: Bool { true }
+  package func show(_ apps: [AppOutlook]) {}
   package func showUndoContinues() {}
   package func showResumption(_ remedy: Remedy) {}
 }

@@ -18,7 +18,7 @@ package struct Workflow: Sendable {
     self.replacement = Replacement(for: request)
     self.wanted = wanted
     self.context = context
-    guard [.stop, .start, .restart].contains(request.command) else { return }
+    guard [.stop, .start, .restart, .drain].contains(request.command) else { return }
     // Starting and stopping VMs must work even if the OS image or `genconf/` is missing, so only
     // the cluster's specification and SSH keys are kept.
     self.wanted = WantedCluster(spec: wanted.spec, keys: wanted.keys)
@@ -108,6 +108,11 @@ package struct Workflow: Sendable {
       let observer = Observer(
         blueprint: planner.blueprint, context: context, connections: connections)
       await observer.addForRebuild(from: masters, to: &observed)
+      plan = self.planner(for: observed).plan()
+    }
+    if !plan.departures.isEmpty, plan.refusals.isEmpty {
+      await Observer(blueprint: planner.blueprint, context: context, connections: connections)
+        .addTasks(on: plan.departures.values.sorted { $0.node < $1.node }, to: &observed)
       plan = self.planner(for: observed).plan()
     }
     // If the plan needs a confirmation that cannot be given, it will not run, so the masters'

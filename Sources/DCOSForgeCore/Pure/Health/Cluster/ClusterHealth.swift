@@ -48,7 +48,7 @@ package struct ClusterHealth: Hashable, Sendable {
   /// One error for each node with an unfinished wipe, with the remaining work and how to continue.
   package var unfinishedWipes: [ForgeError] = []
   package var unfinishedRestore: UnfinishedRestore?
-  /// A note for each agent that has persistent volumes on a kept disk, or that a run left drained.
+  /// A note for each agent that has persistent volumes on a kept disk, or that takes no tasks.
   package var notes: [ForgeError] = []
 }
 
@@ -86,6 +86,7 @@ extension ClusterHealth {
     let outage = plane.outage
     if outage == nil, !ignored.isEmpty { Self.ignore(ignored, in: &health) }
     for index in health.indices { health[index].blameFailedRuns() }
+    for index in health.indices where health[index].drain != nil { health[index].ignoreFaults() }
     let isHealthy = !health.isEmpty && health.allSatisfy(\.state.isGood)
     self.init(
       verdict: outage ?? (isHealthy ? .healthy : .degraded), nodes: health)
@@ -202,7 +203,8 @@ extension ClusterHealth {
   }
 
   private var ignored: [(node: NodeName, part: ComponentHealth)] {
-    nodes.flatMap { node in node.components.filter { $0.state == .ignored }.map { (node.node, $0) }
+    nodes.filter { $0.drain == nil }.flatMap { node in
+      node.components.filter { $0.state == .ignored }.map { (node.node, $0) }
     }
   }
 

@@ -97,7 +97,10 @@ struct LeaderView {
     let listed = view.summary?.slaves.map { agents in
       Set(agents.filter { !$0.isDisconnected }.flatMap { [$0.address, $0.hostname] })
     }
+    let deactivated = Set(
+      (view.summary?.slaves ?? []).filter { $0.deactivated == true }.map(\.address))
     for index in nodes.indices {
+      nodes[index].isClosed = deactivated.contains(specs[index].address.description)
       if nodes[index][.mesosAgent]?.state == .ok,
         listed?.contains(specs[index].address.description) == false
       {

@@ -117,6 +117,9 @@ package struct NodeHealth: Hashable, Sendable {
   /// The number of agents that Mesos lists, if this node is the leader and reported it.
   package var listedAgents: Int?
   package var leadsMesos = false
+  package var drain: DrainRecord?
+  /// Whether Mesos lists the agent as deactivated, or a run has yet to return it to service.
+  package var isClosed = false
   private var hasDCOS = false
 
   /// Whether the node was seen to have DC/OS or, as the bootstrap node, to serve it.
@@ -149,6 +152,7 @@ package struct NodeHealth: Hashable, Sendable {
     hypervisor = seen.hypervisor
     took = seen.exchange.map { .milliseconds($0.received - $0.began) }
     hostFault = seen.hostFault
+    drain = seen.drain
     if node.role == .master { replicas = Replicas(seen.reading) }
     switch seen.reading {
     case .success(let reading):
@@ -189,6 +193,13 @@ package struct NodeHealth: Hashable, Sendable {
       components[index].state <= observation.state
     else { return }
     components[index] = ComponentHealth(component, observation)
+  }
+
+  /// Ignores the first bad result and drops the others, which mostly follow from it.
+  mutating func ignoreFaults() {
+    guard let first = components.firstIndex(where: { !$0.state.isGood }) else { return }
+    components[first].ignore()
+    components.removeAll { !$0.state.isGood }
   }
 
   /// Fails the check of each service whose last scheduled run failed, if that is why DC/OS's own

@@ -46,6 +46,7 @@ package struct NodeObservation: Sendable {
   /// The hypervisor's name, which is empty if the cluster has only one or the node has no VM.
   package var hypervisor = ""
   package var isLinkDown = false
+  package var drain: DrainRecord?
   package var hostFault: HostFault?
   /// The libvirt network that dcosforge created for the node, or nil if it uses the host's bridge.
   package var network: NetworkSpec?

@@ -316,10 +316,14 @@ package struct QuorumGuard: Sendable {
     return (blockedPaths.isEmpty ? [] : Self.openPorts) + [remedy]
   }
 
-  /// Returns the order for taking the masters down one by one with the fewest elections.
-  package func order(mesosLeader: NodeName?) -> [NodeName] {
+  /// Returns the order for taking the masters down one by one. If they return, Mesos's leader goes
+  /// last, because Mesos elects its oldest candidate (`src/zookeeper/detector.cpp`), which would be
+  /// one that has yet to restart. Otherwise ZooKeeper's does, which has every transaction.
+  package func order(mesosLeader: NodeName?, isRolling: Bool) -> [NodeName] {
     masters.enumerated().map { index, master in
-      (rank: (master.standing.rank, master.name == mesosLeader ? 1 : 0, index), name: master.name)
+      let leadsMesos = master.name == mesosLeader && master.standing.isServing ? 1 : 0
+      let rank = (isRolling ? leadsMesos : 0, master.standing.rank, leadsMesos, index)
+      return (rank: rank, name: master.name)
     }.sorted { $0.rank < $1.rank }.map(\.name)
   }
 

@@ -21,7 +21,13 @@ extension VMMetadata {
 
   /// Whether the agent may have been drained, and can still return to service.
   package var awaitsReactivation: Bool {
-    role.isAgent && has(.reactivation) && !has(.gone) && !has(.blank)
+    role.isAgent && has(.reactivation) && !has(.gone) && !has(.blank) && drain == nil
+  }
+
+  /// Removes the record of `drain`, and leaves it to this run or a later one to reopen the agent.
+  package mutating func endDrain() throws(ForgeError) {
+    drain = nil
+    try apply(.drained)
   }
 
   /// Whether the metadata alone shows that the VM has never been part of the cluster.

@@ -29,6 +29,8 @@ package struct VMMetadata: Hashable, Sendable {
   /// The name of the one system disk that this VM replaced, to which `wipe --undo` returns. The
   /// name stays after the disk is erased.
   package var replacedDisk: String?
+  package var drain: DrainRecord?
+  package var patch: PatchRecord?
   /// The fingerprint and comment of each authorized SSH key, if they are recorded.
   package var keyLabels: [String] = []
   /// The fingerprints of keys that left `ssh.authorized_keys`, and of revoked user keys.

@@ -29,7 +29,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   case network
   case pool
   case baseImage = "base-image"
-  /// The draining of an agent whose VM is about to be removed. It requires DC/OS 2.0 or later.
+  /// The draining of an agent that is to be stopped, removed or kept out of service.
   case drain
   /// A check that the remaining masters keep their quorum without this master.
   case quorumGuard = "quorum-guard"
@@ -77,7 +77,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   case recordMigration = "record-migration"
   /// The immediate correction of a clock that has fallen behind or jumped.
   case stepClock = "step-clock"
-  /// The reactivation of an agent that an interrupted restart left drained.
+  /// The reopening of an agent that a run has drained.
   case reactivate
   /// The operator's scripts that are due before the prerequisites.
   case preScripts = "pre-scripts"
@@ -158,6 +158,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case restartServices = "restart-services"
   /// A wait until a node that an earlier run resized has rejoined the cluster.
   case rejoin
+  /// The command of `restart --check`, before the first node restarts.
+  case check
   /// A reboot that applies any new size, and a wait until the node has rejoined the cluster.
   case restart
   /// The draining and undefining of an agent that left the cluster file. Its disks are kept.
@@ -169,6 +171,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case trial
   /// The erasure of the old disks of the nodes that the run wiped.
   case eraseDisks = "erase-disks"
+  /// The removal of the records by which a repeated `restart --run` skips nodes.
+  case finishPatch = "finish-patch"
 }
 
 /// A step's kind, and the node or hypervisor that it applies to, if any.

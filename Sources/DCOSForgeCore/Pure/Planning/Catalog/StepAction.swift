@@ -92,6 +92,7 @@ package enum StepAction: Hashable, Sendable {
   case attributes(NodeName)
   case restartServices(NodeName, units: [String])
   case rejoin(NodeName)
+  case check(NodeName)
   case restart(NodeName, mode: StopMode, appliesChanges: Bool)
   case retire(NodeName)
   case pruneFilters(FilterUpdate)
@@ -100,6 +101,7 @@ package enum StepAction: Hashable, Sendable {
   case trial(agents: [NodeName], excluded: Set<NodeName>)
   /// The step first checks again that the quorum can do without each master in `guarding`.
   case eraseDisks(guarding: [NodeName])
+  case finishPatch([NodeName])
   /// A step that `StepRunner` never gets, because it is `adopt`'s own or was read from a journal.
   case unplanned(StepID)
 
@@ -180,12 +182,14 @@ package enum StepAction: Hashable, Sendable {
     case .attributes(let node): StepID(.attributes, node)
     case .restartServices(let node, _): StepID(.restartServices, node)
     case .rejoin(let node): StepID(.rejoin, node)
+    case .check(let node): StepID(.check, node)
     case .restart(let node, _, _): StepID(.restart, node)
     case .retire(let node): StepID(.retire, node)
     case .pruneFilters: StepID(.pruneFilters)
     case .health: StepID(.health)
     case .trial: StepID(.trial)
     case .eraseDisks: StepID(.eraseDisks)
+    case .finishPatch: StepID(.finishPatch)
     case .unplanned(let id): id
     }
   }

@@ -40,8 +40,7 @@ package enum StepCatalog {
 
     StepRow(
       .drain, .each(.agents), stage: .machines, retry: .never, typicalDuration: .seconds(15),
-      limit: \.join,
-      losses: [.interrupt], requires: [.rejoinGates],
+      limit: { $0.join * 2 }, losses: [.interrupt], requires: [.rejoinGates],
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
       .quorumGuard, .each(.masters), stage: .machines, retry: .never, typicalDuration: .seconds(1),
@@ -92,7 +91,9 @@ package enum StepCatalog {
     StepRow(
       .stop, .each(.nodes), stage: .machines, retry: .hypervisor, typicalDuration: .seconds(10),
       limit: { _ in LimitSpec.powerOff + .seconds(60) }, losses: powerOff,
-      requires: [.some(.stop, of: .nodes, "stop of the agents, then followers, then leader")]),
+      requires: [
+        .step(.drain), .some(.stop, of: .nodes, "stop of the agents, then followers, then leader"),
+      ]),
     StepRow(
       .createSnapshot, .once, stage: .machines, retry: .never, typicalDuration: .seconds(5),
       limit: \.transfer,
@@ -459,11 +460,15 @@ package enum StepCatalog {
       changes: false,
       requires: [.step(.reachable), .step(.disks), .step(.reactivate), .step(.quorum)]),
     StepRow(
+      .check, .each(.nodes), stage: .agents, retry: .never, typicalDuration: .seconds(1),
+      limit: \.scripts, changes: false),
+    StepRow(
       .restart, .each(.nodes), stage: .agents, retry: .hypervisor, typicalDuration: .seconds(80),
       limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 }, losses: powerOff,
       requires: [
         .everything(but: [
           .layerBuilder, .preparedLayer, .retire, .pruneFilters, .health, .trial, .eraseDisks,
+          .finishPatch,
         ]),
         .some(.restart, of: .nodes, "restart of the previous master or batch of agents"),
       ]),
@@ -473,25 +478,34 @@ package enum StepCatalog {
       losses: powerOff.union([.erase]),
       requires: [
         .everything(but: [
-          .layerBuilder, .preparedLayer, .pruneFilters, .health, .trial, .eraseDisks,
+          .layerBuilder, .preparedLayer, .pruneFilters, .health, .trial, .eraseDisks, .finishPatch,
         ])
       ]),
     StepRow(
       .pruneFilters, .once, stage: .agents, retry: .node, typicalDuration: .seconds(1),
       limit: \.boot,
-      requires: [.everything(but: [.layerBuilder, .preparedLayer, .health, .trial, .eraseDisks])]),
+      requires: [
+        .everything(but: [
+          .layerBuilder, .preparedLayer, .health, .trial, .eraseDisks, .finishPatch,
+        ])
+      ]),
 
     StepRow(
       .health, .once, stage: .health, retry: .never, typicalDuration: .seconds(15), limit: \.health,
       changes: false,
-      requires: [.everything(but: [.layerBuilder, .preparedLayer, .trial, .eraseDisks])]),
+      requires: [
+        .everything(but: [.layerBuilder, .preparedLayer, .trial, .eraseDisks, .finishPatch])
+      ]),
     StepRow(
       .trial, .once, stage: .health, retry: .hypervisor, typicalDuration: .seconds(6),
       limit: { LimitSpec.trialLimit + $0.health }, changes: false, requires: [.step(.health)]),
     StepRow(
       .eraseDisks, .once, stage: .health, retry: .hypervisor, typicalDuration: .seconds(1),
       limit: { $0.boot + $0.transfer }, losses: [.erase],
-      requires: [.everything(but: [.layerBuilder, .preparedLayer])]),
+      requires: [.everything(but: [.layerBuilder, .preparedLayer, .finishPatch])]),
+    StepRow(
+      .finishPatch, .once, stage: .health, retry: .hypervisor, typicalDuration: .seconds(1),
+      limit: \.boot, requires: [.all(.restart, of: .nodes), .step(.health)]),
   ]
 
   fileprivate static let byKind = Dictionary(uniqueKeysWithValues: rows.map { ($0.kind, $0) })

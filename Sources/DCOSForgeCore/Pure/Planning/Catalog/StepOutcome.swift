@@ -23,6 +23,12 @@ extension StepOutcome {
     .changed(([text] + warnings).joined(separator: warningSeparator))
   }
 
+  /// What the step has changed, without its warnings, or nil if it has changed nothing.
+  package var change: String? {
+    guard case .changed(let text) = self else { return nil }
+    return text.split(separator: Self.warningSeparator).first.map(String.init)
+  }
+
   package var warnings: [String] {
     switch self {
     case .changed(let text), .unchanged(let text):

@@ -25,6 +25,8 @@ struct NodeState {
   let agent: AgentStateReport?
   let systemVolumes: Result<SystemVolumes, ForgeError>?
   private let isImported: Bool
+  /// The record of `drain`, which passes from a VM to the one that replaces it.
+  let drain: DrainRecord?
 
   init(_ node: NodeSpec, _ inventory: ClusterInventory, _ observed: ObservedCluster) {
     let name = node.name
@@ -37,6 +39,9 @@ struct NodeState {
     storage = inventory.storage(of: node)
     respondsWithoutVM = observed.nodesRespondingWithoutVM.contains(name)
     isImported = blueprint.spec.imported != nil
+    let hasOwnVM = vm?.metadata.isLayerBuilder == false
+    let former = hasOwnVM || !node.role.isAgent ? nil : inventory.formerSystemDisk(of: name)
+    drain = storage.metadata?.drain ?? former?.metadata?.drain
     agent = observed.agents[name]
     systemVolumes = observed.systemVolumes[name]
     if case .replace = transition { return }

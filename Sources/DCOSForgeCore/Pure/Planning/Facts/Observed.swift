@@ -52,6 +52,10 @@ package struct ObservedCluster: Sendable {
   package var agents: [NodeName: AgentStateReport] = [:]
   /// The Mesos leader's list of agents, fetched only where volumes may be lost.
   package var listedAgents: AgentsReport?
+  /// The apps on the agents whose tasks the plan ends, or nil if Marathon was not asked.
+  package var apps: Result<[MarathonApp], ForgeError>?
+  /// The time of the reading, in seconds since 1970.
+  package var time: Int64 = 0
 
   package init(
     hypervisors: [String: ObservedHypervisor], nodes: [NodeName: Node] = [:],
@@ -75,6 +79,20 @@ package struct ObservedCluster: Sendable {
     guard !unreachable.isEmpty else { return [] }
     let seen = Set(ClusterIdentity(spec).owned(among: domains).map(\.metadata.node))
     return spec.nodes.filter { $0.existing == nil && !seen.contains($0.name) }
+  }
+
+  /// Returns the agents that `drain` keeps out of service and whose VMs do not run. A run leaves
+  /// them alone, unless it wipes them or has a wipe to finish.
+  package func restingAgents(_ blueprint: Blueprint) -> [NodeName: DrainRecord] {
+    let named = Set(blueprint.request.wiping + blueprint.request.reimaging)
+    return blueprint.identity.owned(among: domains).reduce(into: [:]) { agents, vm in
+      let metadata = vm.metadata
+      guard metadata.drain != nil, vm.record.state != .running, !named.contains(metadata.node),
+        !metadata.isPendingReplacement, !metadata.isReimaging, !metadata.awaitsInstallation,
+        blueprint.spec.node(metadata.node) != nil
+      else { return }
+      agents[metadata.node] = metadata.drain
+    }
   }
 
   /// Returns whether the node's VM is known to be off or missing.

@@ -174,6 +174,7 @@ extension Request {
   {
     let existing = spec.existingNodes.map(\.name)
     if case .restore = action { return spec.unsupported }
+    if let refusal = drainRefusal(spec) { return refusal }
     if case .power(let action, let names) = action, let node = existing.first(where: names.contains)
     {
       return ForgeError(
@@ -201,5 +202,25 @@ extension Request {
         next: [.external(.changeArguments, "select only agents"), .wipe(other.description)],
         disposition: .final)
     }
+  }
+}
+
+extension Request {
+  fileprivate func drainRefusal(_ spec: ClusterSpec) -> ForgeError? {
+    let nodes = drainTargets.compactMap(spec.node)
+    if let other = nodes.first(where: { !$0.role.isAgent }) {
+      return ForgeError(
+        .refused, "only agents can be drained", on: "\(other.name)",
+        observed: "a \(other.role.rawValue) node runs no tasks",
+        next: [.external(.changeArguments, "select only agents")], disposition: .final)
+    }
+    guard case .drain = action, let machine = nodes.first(where: { $0.existing != nil }) else {
+      return nil
+    }
+    return ForgeError(
+      .refused, "cannot drain a machine that dcosforge did not create", on: "\(machine.name)",
+      observed: "a drain is recorded in the VM's metadata",
+      next: [.external(.useOtherTool, "from DC/OS 2.0 on, use `dcos node deactivate`")],
+      disposition: .final)
   }
 }

@@ -17,7 +17,7 @@ struct TrialPlanner {
       !checks.contains(where: { spec.ignoredChecks.contains($0.rawValue) })
     else { return [] }
     let agents = nodeStates.filter { nodeState in
-      nodeState.node.role.isAgent
+      nodeState.node.role.isAgent && nodeState.drain == nil
         && (nodeState.installReason != nil
           || nodeState.vm.map { $0.metadata.awaitsInstallation || $0.metadata.has(.trial) } == true)
     }

@@ -1,6 +1,7 @@
 /// The commands that lock the cluster, with the kinds of step that each may run.
 package enum Command: String, CaseIterable, Sendable {
-  case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy, adopt, backup,
+  case up, wipe, repair, stop, start, restart, drain, restore, snapshot, disks, destroy, adopt,
+    backup,
     keys
 
   /// What a command does if the state directory has none of the VMs' keys.
@@ -10,7 +11,7 @@ package enum Command: String, CaseIterable, Sendable {
 
   package var withoutKeys: WithoutKeys {
     switch self {
-    case .backup, .restore: .refuses
+    case .backup, .restore, .drain: .refuses
     case .wipe, .stop, .start, .restart, .snapshot, .disks, .destroy: .warns
     case .up, .repair, .adopt, .keys: .leavesItToThePlan
     }
@@ -20,7 +21,7 @@ package enum Command: String, CaseIterable, Sendable {
     switch self {
     case .adopt: false
     case .up, .wipe, .repair, .stop, .start, .restart, .restore, .snapshot, .disks, .destroy,
-      .backup, .keys:
+      .backup, .keys, .drain:
       true
     }
   }
@@ -57,9 +58,10 @@ package enum Command: String, CaseIterable, Sendable {
       Self.rebuilding.union([
         .stop, .repairEpoch, .resyncZooKeeper, .copyReplicatedLog, .resetAgent,
       ])
-    case .stop: [.stop]
+    case .stop: [.drain, .stop]
+    case .drain: Self.starting.union([.drain])
     case .start: Self.starting
-    case .restart: [.network, .pool, .restart, .health]
+    case .restart: [.network, .pool, .check, .restart, .health, .finishPatch]
     case .restore:
       [
         .stageBackup, .stopServices, .compareVolumes, .replaceData, .resumeServices, .quorum,

@@ -31,6 +31,8 @@ package struct Loss: Hashable, Sendable {
     /// The node's agent ID in Mesos.
     case agent
     case tasks
+    /// The service of a Marathon app or pod, by its path.
+    case app(String)
     case services
     /// The access of machines that are not nodes, or of the one with this address.
     case access(IPRange?)
@@ -55,6 +57,7 @@ package struct Loss: Hashable, Sendable {
       case .keptVolumes: "volumes on kept disks"
       case .agent: "agent"
       case .tasks: "tasks"
+      case .app(let id): "app \(id)"
       case .services: "services"
       case .access(let source): "access" + (source.map { " \($0)" } ?? "")
       case .containers: "containers"
@@ -105,8 +108,10 @@ package struct Loss: Hashable, Sendable {
 
   /// Whether a workload loses access to its data.
   package var losesData: Bool {
-    let detachesData = key.kind == .detach && key.object == .data
-    return key.kind == .erase || key.kind == .markGone || detachesData
+    switch key.object {
+    case .data, .volume: key.kind.isPermanent
+    default: key.kind == .erase || key.kind == .markGone
+    }
   }
 
   package var erasedDisk: VolumeID? {

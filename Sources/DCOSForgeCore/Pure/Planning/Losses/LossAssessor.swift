@@ -23,7 +23,9 @@ struct LossAssessor {
     switch kind {
     case .drain: return [tasks(on: node)]
     case .markGone: return [.markGone(node)]
-    case .retire: return [tasks(on: node)] + (vm.map { removal(of: $0, erases: false) } ?? [])
+    case .retire:
+      return [tasks(on: node)]
+        + (vm.map { removal(of: $0, erases: false) + volumes.losses(retiring: $0) } ?? [])
     case .stop, .restart: return vm.map(powerOff) ?? []
     case .machine:
       guard let vm else {
@@ -168,7 +170,10 @@ extension AgentStateReport {
 
 extension Loss {
   static func tasks(on node: NodeName, _ agent: AgentStateReport?) -> Loss {
-    let detail = agent.map { $0.taskList ?? "any tasks that start; none runs now" }
+    var detail = agent.map { $0.taskList ?? "any tasks that start; none runs now" }
+    if let others = agent?.otherTasks, !others.isEmpty {
+      detail? += "; not Marathon's, so ended without asking: \(others.sorted().brief)"
+    }
     return Loss(.interrupt, .tasks, of: node, detail ?? "any tasks that run")
   }
 

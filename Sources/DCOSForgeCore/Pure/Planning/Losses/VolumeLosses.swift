@@ -19,6 +19,16 @@ struct VolumeLosses {
     return losses(of: volumes, on: metadata.node)
   }
 
+  func losses(retiring vm: VM) -> [Loss] {
+    let listed = observed.agentList?.agents(at: vm.metadata.address).first?.volumes
+    return losses(of: volumes(on: vm) ?? listed ?? [], on: vm.metadata.node).map { loss in
+      var loss = loss
+      loss.key.kind = .detach
+      loss.detail += ", which stays on the kept disks"
+      return loss
+    }
+  }
+
   /// Returns the VM's persistent volumes, or nil if neither its agent nor Mesos reported them.
   func volumes(on vm: VM) -> Set<PersistentVolume>? {
     if let own = observed.agents[vm.metadata.node] { return own.volumes }

@@ -181,7 +181,7 @@ extension Plan {
   ) {
     let drained = ClusterIdentity(spec).owned(among: domains).filter { record, metadata in
       agents.contains(metadata.node) && record.state == .running
-        && metadata.has(.reactivation) && !metadata.isPendingReplacement
+        && metadata.has(.reactivation) && metadata.drain == nil && !metadata.isPendingReplacement
         && !metadata.isReimaging
     }.map(\.metadata)
     let addresses = Dictionary(drained.map { ($0.node, $0.address) }) { first, _ in first }
@@ -193,7 +193,7 @@ extension Plan {
     let limit = spec.limits.join
     self.init(
       steps: addresses.keys.sorted().map {
-        PlannedStep(.reactivate($0), reason: "drained, but not wiped", limit: limit)
+        PlannedStep(.reactivate($0), reason: "drained, but not taken down", limit: limit)
       })
   }
 }

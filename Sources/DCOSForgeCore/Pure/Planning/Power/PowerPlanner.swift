@@ -1,4 +1,5 @@
 import ForgeModel
+import ForgeSupport
 
 /// The planner for runs that only start, stop or restart VMs.
 struct PowerPlanner {
@@ -22,7 +23,16 @@ struct PowerPlanner {
     let unlocated = observed.unlocatedNodes(of: spec).map(\.name)
     var names = Set(nodes).subtracting(unlocated)
     var selected = all.filter { names.contains($0.node.name) }
-    guard action != .stop else { return powerPlan(stopSteps(selected, mode), of: names) }
+    guard action != .stop else {
+      return powerPlan(drainSteps(stopping: selected) + stopSteps(selected, mode), of: names)
+    }
+    let resting = selected.filter { isResting($0) && !request.named.contains($0.node.name) }
+    let patched = selected.filter {
+      $0.transition == .keep
+        && $0.vm.map { request.patch.isDone(on: $0.metadata, at: observed.time) } == true
+    }.map(\.node.name)
+    names.subtract(resting.map(\.node.name))
+    selected.removeAll { !names.contains($0.node.name) }
 
     // A node that has no VM to start does not keep the other VMs off. The run ends with its error.
     let absent = selected.filter { missingVMReason($0) != nil && stateRefusal($0) == nil }
@@ -37,7 +47,6 @@ struct PowerPlanner {
     let refusals =
       selected.compactMap(startRefusal)
       + hostChecks.refusals(starting: selected)
-      + restarts.drainRefusals(restarting: nodes.compactMap(spec.node))
     var steps = infrastructureSteps(selected)
     if action == .start {
       steps += selected.flatMap(starts.steps) + selected.flatMap(settings.steps)
@@ -47,7 +56,11 @@ struct PowerPlanner {
         steps.removeAll { $0.id.kind == .reactivate }
       }
     } else {
-      for index in selected.indices { selected[index].needsRollingRestart = true }
+      let done = Set(patched)
+      for index in selected.indices {
+        selected[index].needsRollingRestart = !done.contains(selected[index].node.name)
+      }
+      steps += checkSteps(before: restarts.steps(selected, after: []), among: selected)
       steps += restarts.steps(selected, after: steps.map(\.id), mode: mode)
     }
 
@@ -69,6 +82,15 @@ struct PowerPlanner {
       let excluded = unselectedAgents(names).union(offline.map(\.node.name))
       steps.append(step.health(requiring: steps, excluding: excluded))
     }
+    warnings += resting.compactMap { $0.drain?.warning(leavingOff: $0.node.name) }
+    if !patched.isEmpty {
+      warnings.append(
+        "skipping \(patched.nodeSet): an unfinished run of this command has done them")
+    }
+    if request.patch.run != nil {
+      let reason = "until then, a repeated run skips the nodes that are done"
+      steps.append(step(.finishPatch(selected.map(\.node.name)), reason: reason))
+    }
     var plan = powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
     plan.skipped = plan.skipped ?? skipped
     return plan
@@ -76,7 +98,7 @@ struct PowerPlanner {
 
   /// Returns a plan that starts every stopped VM that it can, and waits only for SSH logins.
   func startPlan() -> Plan {
-    let stopped = vms.filter { $0.transition != .keep && startRefusal($0) == nil }
+    let stopped = vms.filter { $0.transition != .keep && !isResting($0) && startRefusal($0) == nil }
     // Agents are not reactivated here, because that needs a Mesos leader.
     let steps =
       stopped.flatMap(starts.steps).filter { $0.id.kind != .reactivate }
@@ -84,6 +106,65 @@ struct PowerPlanner {
     return powerPlan(
       infrastructureSteps(stopped) + steps, of: Set(stopped.map(\.node.name)),
       refusals: hostChecks.refusals(starting: stopped))
+  }
+
+  func drainPlan(of agents: [NodeName]) -> Plan {
+    let names = Set(agents)
+    let selected = vms.filter { names.contains($0.node.name) }
+    let steps = selected.map { agent in
+      var drain = step(.drain(agent.node.name), reason: "keep it out of service")
+      if agent.transition != .keep { drain.losses = [] }
+      return drain
+    }
+    let refusals = selected.filter { missingVMReason($0) != nil }.compactMap(startRefusal)
+    return powerPlan(steps, of: names, refusals: refusals)
+  }
+
+  func undoDrainPlan(of agents: [NodeName]) -> Plan {
+    let names = Set(agents)
+    let selected = vms.filter { names.contains($0.node.name) }
+    let stopped = selected.filter { $0.transition != .keep }
+    let steps =
+      infrastructureSteps(stopped)
+      + stopped.flatMap(starts.steps).filter { $0.id.kind != .reactivate }
+      + stopped.flatMap(settings.steps) + filters.steps(booting: stopped)
+    let returns = agents.map { name in
+      step(
+        .reactivate(name), reason: "return it to service",
+        after: steps.map(\.id).filter { $0.node == name && $0.kind == .filter })
+    }
+    return powerPlan(
+      steps + returns, of: names,
+      refusals: stopped.compactMap(startRefusal) + hostChecks.refusals(starting: stopped))
+  }
+
+  private func isResting(_ nodeState: NodeState) -> Bool {
+    nodeState.drain != nil && nodeState.vm?.record.state != .running
+  }
+
+  /// Returns the drains of the agents that stop, unless no agent stays that could take their tasks.
+  private func drainSteps(stopping selected: [NodeState]) -> [PlannedStep] {
+    let names = Set(selected.map(\.node.name))
+    let serving = nodeStates.filter {
+      $0.node.role.isAgent && $0.drain == nil
+        && ($0.node.existing != nil
+          || $0.vm.map { $0.record.state == .running && !$0.metadata.awaitsInstallation } == true)
+    }.map(\.node)
+    let roles = Set(serving.filter { !names.contains($0.name) }.map(\.role))
+    guard inventory.hasRunningQuorum() else { return [] }
+    return serving.filter { names.contains($0.name) && roles.contains($0.role) }.map {
+      step(.drain($0.name), reason: "move its tasks first")
+    }
+  }
+
+  /// Returns the step that runs the command of `--check` on the first running node to restart.
+  private func checkSteps(before restarts: [PlannedStep], among selected: [NodeState])
+    -> [PlannedStep]
+  {
+    guard request.patch.check != nil else { return [] }
+    let running = Set(selected.filter { $0.transition == .keep }.map(\.node.name))
+    let first = restarts.compactMap(\.id.node).first(where: running.contains)
+    return first.map { [step(.check($0), reason: "must pass before the first restart")] } ?? []
   }
 
   private func unselectedAgents(_ selected: Set<NodeName>) -> Set<NodeName> {
@@ -203,5 +284,11 @@ extension ObservedCluster {
     let names = nodes.filter(Set(unlocatedNodes(of: blueprint.spec).map(\.name)).contains)
     let summary = "cannot \(action.rawValue): no reachable hypervisor has the VM"
     return names.isEmpty ? nil : hostError(summary, on: names.map(\.description))
+  }
+}
+
+extension DrainRecord {
+  func warning(leavingOff agent: NodeName) -> String {
+    "\(agent) stays off until \(dcosforge: ["drain", agent, "--undo"]); it is drained \(self)"
   }
 }

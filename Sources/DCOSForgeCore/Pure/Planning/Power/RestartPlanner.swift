@@ -1,5 +1,4 @@
-import ForgeDCOS
-import ForgeModel
+package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
@@ -26,18 +25,28 @@ struct RestartPlanner {
     let rolling = Dictionary(
       uniqueKeysWithValues: nodeStates.filter(\.needsRollingRestart).map { ($0.node.name, $0) })
     guard !rolling.isEmpty else { return [] }
+    let commands = [
+      request.patch.run.map { _ in "--run" }, request.patch.check.map { _ in "--check" },
+    ]
+    .compactMap { $0.map { "the command of \($0)" } }
     func restart(_ node: NodeSpec, after previous: some Collection<NodeSpec>) -> PlannedStep {
       let changes = rolling[node.name]?.transition.appliedChanges ?? []
-      return step(
+      var restart = step(
         .restart(node.name, mode: mode, appliesChanges: step.appliesChanges),
-        reason: (changes.map(\.description) + [downtime(of: node, rolling[node.name]?.agent)])
-          .joined(
-            separator: "; "),
+        reason: (changes.map(\.description) + commands + [
+          downtime(of: node, rolling[node.name]?.agent)
+        ])
+        .joined(
+          separator: "; "),
         requires: others + previous.map { StepID(.restart, $0.name) })
+      restart.limit += (spec.limits.boot + spec.limits.scripts) * commands.count
+      return restart
     }
     let oneAtATime = (spec.nodes(.bootstrap) + orderedMasters).filter { rolling[$0.name] != nil }
     let all = spec.nodes.filter { $0.role.isAgent && rolling[$0.name] != nil }
-    let failed = Set(rolling.filter(\.value.awaitsRejoin).keys)
+    // An agent that an earlier run left unfinished goes first, because the others need its room.
+    let failed = Set(
+      rolling.filter { $1.awaitsRejoin || $1.vm?.metadata.awaitsReactivation == true }.keys)
     let agents = all.filter { failed.contains($0.name) } + all.filter { !failed.contains($0.name) }
     return oneAtATime.indices.map { restart(oneAtATime[$0], after: oneAtATime[..<$0].suffix(1)) }
       + spec.batched(agents).map { restart($0, after: $1.isEmpty ? oneAtATime.suffix(1) : $1) }
@@ -56,9 +65,8 @@ struct RestartPlanner {
         ? "one reboot, the other masters keep the quorum"
         : "one reboot, the only master: the control plane is down meanwhile"
     case .agent, .publicAgent:
-      let verb = request.drains ? "drains" : "kills"
-      let tasks = agent.map { $0.taskList.map { "\(verb) \($0)" } ?? "no tasks are running" }
-      return "one reboot, \(tasks ?? "\(verb) its tasks")"
+      let tasks = agent.map { $0.taskList.map { "drains \($0)" } ?? "no tasks are running" }
+      return "one reboot, \(tasks ?? "drains its tasks")"
     }
   }
 
@@ -101,27 +109,17 @@ struct RestartPlanner {
         next: [.revert(), .external(.fixNode, "move those services first")])
     }
   }
-
-  func drainRefusals(restarting nodes: [NodeSpec]) -> [ForgeError] {
-    guard request.drains, !spec.dcos.version.drainsAgents,
-      nodes.contains(where: \.role.isAgent)
-    else { return [] }
-    return [
-      ForgeError(
-        .refused, "agents of DC/OS \(spec.dcos.version) cannot be drained", on: spec.name,
-        observed: "draining requires DC/OS 2.0 or later",
-        next: [
-          .external(.changeArguments, "omit --drain: Marathon restarts the tasks after the reboot")
-        ])
-    ]
-  }
 }
 
 extension ClusterSpec {
+  package var batchSize: Int {
+    max(1, nodes.count(where: \.role.isAgent) * parallel.upgradePercent / 100)
+  }
+
   /// Pairs each agent with the batch of agents that it waits for. The first agent is the canary and
   /// goes alone. The others follow in batches of `parallel.upgrade_percent` of all agents.
   func batched(_ agents: [NodeSpec]) -> [(agent: NodeSpec, before: ArraySlice<NodeSpec>)] {
-    let size = max(1, nodes.count(where: \.role.isAgent) * parallel.upgradePercent / 100)
+    let size = batchSize
     return agents.enumerated().map { index, agent in
       let begin = index == 0 ? 0 : (index - 1) / size * size + 1
       return (agent, agents[max(0, begin - size)..<begin])

@@ -55,7 +55,7 @@ struct StartPlanner {
     guard node.existing == nil else { return [] }
     if nodeState.reusesSystemDisk {
       let mayBeDrained =
-        node.role.isAgent && blueprint.spec.dcos.version.drainsAgents
+        node.role.isAgent && blueprint.spec.dcos.version.honorsMaintenance && nodeState.drain == nil
         && nodeState.storage.metadata?.has(.gone) != true
       return [step(.disks(node.name), reason: "mount the kept disks, and grow them if need be")]
         + (mayBeDrained && nodeState.isAssumedInstalled

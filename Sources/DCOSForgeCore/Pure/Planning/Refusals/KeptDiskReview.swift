@@ -52,6 +52,7 @@ struct KeptDiskReview {
     metadata.userKeys = former?.userKeys ?? metadata.userKeys
     metadata.nextHostKey = former?.nextHostKey
     metadata.agentID = former?.agentID
+    metadata.drain = former?.drain
     metadata.replacedDisk = former?.replacedDisk
     metadata.parts[.image] = former?.parts[.image] ?? metadata.parts[.image]
     if let former { metadata.preserveLiveSettings(of: former) }

@@ -14,7 +14,10 @@ struct AttributePlanner {
   /// The steps, with unfinished changes first, so that a failed change reaches no other agent.
   var steps: [PlannedStep] {
     guard request.command.canRunStep(.attributes) else { return [] }
-    let agents = nodeStates.filter(\.node.role.isAgent)
+    // In DC/OS 1.11, the Mesos agent of a drained node is stopped, and could not confirm a change.
+    let agents = nodeStates.filter {
+      $0.node.role.isAgent && ($0.drain == nil || spec.dcos.version.honorsMaintenance)
+    }
     let ordered =
       agents.filter { $0.facts?.attributes?.pending != nil }
       + agents.filter { $0.facts?.attributes?.pending == nil }

@@ -12,6 +12,8 @@ struct UpgradePlanner {
   /// Whether this command skips an upgrade that has already begun, and so cannot be reverted.
   let defersBegunUpgrade: Bool
   let drift: DriftReview
+  /// The number of drained agents that are off. A later run upgrades them.
+  let restingCount: Int
   let step: StepFactory
   private var spec: ClusterSpec { blueprint.spec }
   private var request: Request { blueprint.request }
@@ -63,17 +65,9 @@ struct UpgradePlanner {
           [.revert(), .run("up --accept-risk", to: "accept the risk")])
       ]
     }
-    let releases = upgrade.releases.union([spec.dcos.version])
-    if request.drains, let old = releases.min(), !old.drainsAgents {
-      return [
-        refusal(
-          "agents of DC/OS \(old) cannot be drained", ["draining requires DC/OS 2.0 or later"],
-          [.external(.changeArguments, "omit --drain: tasks keep running during the upgrade")])
-      ]
-    }
     // A pending upgrade blocks runs that select only some nodes. It also blocks a wipe, but only
     // until the upgrade has begun, so that a node whose upgrade fails can be recreated.
-    let selectsAllNodes = nodeStates.count == spec.nodes.count
+    let selectsAllNodes = nodeStates.count + restingCount >= spec.nodes.count
     let wipesBeforeUpgrade = !blueprint.replacement.nodes.isEmpty && !upgrade.isBegun
     if !selectsAllNodes || wipesBeforeUpgrade {
       return [
@@ -119,11 +113,6 @@ struct UpgradePlanner {
     }
     if defersUpgrade { warnings.append("an upgrade is due, which only \(dcosforge: "up") applies") }
     warnings += steps.uniqued()
-    if request.drains, upgrade.releases.contains(where: \.dropsTaskAfterDrain) {
-      warnings.append(
-        "--drain before DC/OS 2.0.5: an agent that had no tasks drops the first task it gets "
-          + "afterwards (MESOS-10118)")
-    }
     return warnings
   }
 

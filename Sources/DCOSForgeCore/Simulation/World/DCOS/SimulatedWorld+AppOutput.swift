@@ -45,10 +45,14 @@ extension SimulatedWorld {
     let tasks = app.replicas.map { replica in
       let head = #"{"id":"\#(name).\#(replica.launch)","host":"\#(replica.address)","#
       guard !replica.awaitsVolume else { return head + #""state":"TASK_STAGING"}"# }
+      // A relaunched task inherits the last result of the one before it.
+      let success = isHealthy(replica, of: app) ? now : replica.started.advanced(by: .seconds(-5))
+      let hasResult = isHealthy(replica, of: app) || app.check == .mesos
+      let result = hasResult ? #"{"alive":true,"lastSuccess":"\#(time(success))"}"# : ""
       return head + """
         "state":"TASK_RUNNING","ports":[\(SimulatedApp.port + replica.launch)],\
         "stagedAt":"\(time(replica.started))","startedAt":"\(time(replica.started))",\
-        "healthCheckResults":[\(isHealthy(replica, of: app) ? #"{"alive":true}"# : "")]}
+        "healthCheckResults":[\(result)]}
         """
     }
     return """

@@ -29,6 +29,12 @@ extension SimulatedWorld {
 
   func servingCount(of app: SimulatedApp) -> Int { app.replicas.count { serves($0, of: app) } }
 
+  mutating func resetFewestServing() {
+    for (name, count) in marathon.replicated.mapValues(servingCount) {
+      marathon.replicated[name]?.fewestServing = count
+    }
+  }
+
   mutating func recordServingReplicas() {
     for (name, app) in marathon.replicated {
       let fewest = min(app.fewestServing, servingCount(of: app))
@@ -51,12 +57,11 @@ extension SimulatedWorld {
   /// Returns Marathon's name for the reason why it declines the agent's offer, if it does.
   func rejection(of agent: IPv4Address, by app: SimulatedApp) -> String? {
     let own = app.replicas.filter { $0.address == agent }
-    if app.agents?.contains(agent) == false
+    if app.agents?.contains(agent) == false || isInMaintenance(agent)
       || app.isOnePerAgent && own.contains(where: { !$0.awaitsVolume })
     {
       return "UnfulfilledConstraint"
     }
-    if isInMaintenance(agent) { return "AgentMaintenance" }
     if marathon.fullAgents.contains(agent) { return "InsufficientCpus" }
     return app.replicas.count >= app.instances && !own.contains(where: \.awaitsVolume)
       ? "NoCorrespondingReservationFound" : nil

@@ -71,12 +71,13 @@ extension InvariantState {
     else {
       return nil
     }
-    // A wipe ignores an agent that it does not name and whose earlier wipe is unfinished.
+    // A drained agent does not count. A wipe also ignores an agent that it does not name and whose
+    // earlier wipe is unfinished.
     let spared = spec.nodes.filter { node in
-      guard case .wipe(let named) = act, node.role.isAgent, !named.contains(node.name) else {
-        return false
-      }
       let metadata = domain(node.name, world)?.record.metadata
+      guard case .wipe(let named) = act, node.role.isAgent, !named.contains(node.name),
+        metadata?.drain == nil
+      else { return metadata?.drain != nil }
       return metadata.map { $0.awaitsInstallation || $0.isPendingReplacement || $0.isReimaging }
         ?? true
     }

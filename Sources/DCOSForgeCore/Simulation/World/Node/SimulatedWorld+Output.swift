@@ -31,7 +31,7 @@ extension SimulatedWorld {
       }
       return Self.printed(ScriptReport(taskSchedule.steps.isEmpty ? .current : .succeeded).text)
     case .runCommand(let command):
-      let fails = ["false", "fail on \(node.name)"].contains(command.line)
+      let fails = command.line.hasPrefix("fail on") && command.line.contains("\(node.name)")
       let failure = ScriptReport(.failed, status: 1, output: "no mirror")
       return Self.printed((fails ? failure : ScriptReport(.succeeded, status: 0)).text)
     case .probePorts(let ports):

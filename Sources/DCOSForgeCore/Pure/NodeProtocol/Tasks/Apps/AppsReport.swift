@@ -59,9 +59,9 @@ private func isOnePerAgent(_ constraints: [[String]]) -> Bool {
   }
 }
 
-private func seconds(_ time: String?) -> Int64? {
+private func time(_ text: String?) -> Double? {
   let style = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
-  return time.flatMap { try? style.parse($0) }.map { Int64($0.timeIntervalSince1970) }
+  return text.flatMap { try? style.parse($0) }?.timeIntervalSince1970
 }
 
 private struct Apps: Decodable {
@@ -94,6 +94,7 @@ private struct Apps: Decodable {
   struct Task: Decodable {
     struct Health: Decodable {
       var alive: Bool
+      var lastSuccess: String?
       var lastFailure: String?
     }
     var id: String
@@ -106,11 +107,15 @@ private struct Apps: Decodable {
     var healthCheckResults: [Health?]?
 
     func replica(checks: Int) -> MarathonApp.Replica {
+      // Results belong to the instance, so a relaunched task shows those of the one before it.
+      let start = time(startedAt)
+      func isOwn(_ result: String?) -> Bool { time(result).map { $0 >= start ?? $0 } ?? false }
       let results = (healthCheckResults ?? []).compactMap(\.self)
+      let passed = results.count { $0.alive && isOwn($0.lastSuccess) }
       let condition: MarathonApp.Replica.Condition =
         switch state {
-        case "TASK_RUNNING" where results.contains { !$0.alive && $0.lastFailure != nil }: .failing
-        case "TASK_RUNNING": results.count(where: \.alive) >= checks ? .ready : .pending
+        case "TASK_RUNNING" where results.contains { !$0.alive && isOwn($0.lastFailure) }: .failing
+        case "TASK_RUNNING": passed >= checks ? .ready : .pending
         // Marathon 1.6 and 1.7 show a resident task that has ended as staging, but without a time
         // (`TaskConversion.scala`).
         case "TASK_STAGING", "TASK_STARTING": stagedAt == nil ? .ended : .pending
@@ -121,7 +126,7 @@ private struct Apps: Decodable {
       replica.isRunning = state == "TASK_RUNNING"
       replica.agentID = slaveId
       replica.hostPorts = (ports ?? []).map(\.wrappedValue)
-      replica.started = seconds(startedAt)
+      replica.started = start.map { Int64($0) }
       return replica
     }
   }
@@ -189,7 +194,7 @@ private struct Pod: Decodable {
       replica.agentID = agentId
       replica.hostPorts = containers.flatMap { $0.endpoints ?? [] }
         .compactMap(\.allocatedHostPort?.wrappedValue)
-      replica.started = replica.isRunning ? seconds(statusSince) : nil
+      replica.started = replica.isRunning ? time(statusSince).map { Int64($0) } : nil
       return replica
     }
   }
@@ -232,7 +237,7 @@ private struct Queue: Decodable {
     /// The cases of `NoOfferMatchReason.scala`.
     private static let meanings = [
       "UnfulfilledRole": "no resources for its role",
-      "UnfulfilledConstraint": "its constraints are not met",
+      "UnfulfilledConstraint": "a constraint or a maintenance window rules it out",
       "NoCorrespondingReservationFound": "its volume is elsewhere",
       "AgentMaintenance": "the agent is in maintenance",
       "InsufficientCpus": "not enough CPUs", "InsufficientMemory": "not enough memory",

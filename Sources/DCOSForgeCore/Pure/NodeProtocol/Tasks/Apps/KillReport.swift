@@ -12,8 +12,7 @@ package struct KillReport: Hashable, Sendable {
     let action = "killing a task"
     let answer: HTTPResult = try NodeReport(result, of: action, on: "\(node)")
       .record(Self.kind, of: action, on: "\(node)")
-    // Marathon may respond only once the task has ended (`TaskKiller.scala`).
-    rejection = answer.isGood || answer.isTimedOut ? nil : answer.observation
+    rejection = answer.isGood ? nil : answer.observation
   }
 
   package static func text(_ answer: HTTPResult) -> String {

@@ -2,6 +2,6 @@
 # Asks Marathon to kill a task, or a pod's instance. Parameters: url.
 
 make_work_folder
-fetch kill 3 "$url" -X DELETE
+fetch kill 15 "$url" -X DELETE
 json_fetched kill kill 0
 finish

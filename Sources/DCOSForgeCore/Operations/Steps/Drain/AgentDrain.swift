@@ -1,0 +1,245 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// The way in which every step takes an agent out of service: it closes the agent, kills each
+/// replica once ``DrainLedger`` allows, and has Mesos end the rest.
+struct AgentDrain {
+  let agent: NodeSpec
+  /// Whether a later run reopens the agent. A step that resumes from its own record does that itself.
+  var recordsDrain = true
+  /// Whether the agent goes down right away, so that one without tasks need not be closed.
+  var isBrief = false
+  /// Whether the Mesos agent is stopped if nothing else keeps tasks away.
+  var holdsAgent = false
+  /// Whether a failure removes the record of `drain`, which this run has made.
+  var withdrawsRecord = false
+  /// The advice to append to an error of Mesos.
+  var alternative = ""
+
+  /// Returns the time after which a wait without any prospect ends. DC/OS's Marathon declines an
+  /// offer for five minutes, so it may not see sooner that an agent has left a maintenance window.
+  private static func stallLimit(_ version: DCOSVersion) -> Duration {
+    .seconds(version.drainsAgents ? 180 : 360)
+  }
+
+  private static let killsAtOnce = 8
+
+  private var maintenance: AgentMaintenance {
+    AgentMaintenance(agent: agent, recordsDrain: recordsDrain, alternative: alternative)
+  }
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    guard let departure = context.drains.departures[agent.name] else {
+      return .unchanged("no tasks to end")
+    }
+    let ledger = context.drains.ledger
+    if let failure = abandonment(context) { throw failure }
+    ledger.withLock { $0.begin(departure) }
+    let outcome = try await empty(departure, context)
+    let warnings = ledger.withLock { $0.markEmptied(departure) } + outcome.warnings
+    return outcome.isChanged
+      ? .changed(outcome.text, warnings: warnings) : .unchanged(outcome.text, warnings: warnings)
+  }
+
+  /// Waits, once the agent is back, until the apps that it has disturbed are as they were. Returns
+  /// warnings.
+  func finish(_ context: StepContext) async throws(ForgeError) -> [String] {
+    guard let departure = context.drains.departures[agent.name] else { return [] }
+    let ledger = context.drains.ledger
+    ledger.withLock { $0.markReturned(departure) }
+    var warnings: [String] = []
+    if ledger.withLock({ $0.hasTakenReplicas(departure) }) {
+      warnings = try await watch("has not recovered", context) { ledger, apps in
+        ledger.recovery(of: departure, apps, at: context.wallSeconds)
+      }
+    }
+    ledger.withLock { $0.end(departure) }
+    return warnings
+  }
+
+  /// Reopens the agent after a failure or an interruption, and says in the error how that went.
+  func reopening(after error: ForgeError, _ context: StepContext) async -> ForgeError {
+    let context = context.ignoringStop.limited(to: .seconds(60))
+    let notice: String
+    do throws(ForgeError) {
+      if withdrawsRecord {
+        try await context.machines.updateMetadata(of: [agent]) { (metadata) throws(ForgeError) in
+          try metadata.endDrain()
+        }
+      }
+      let metadata = try await context.machines.findVM(of: agent.name)?.metadata
+      // Without a record, the agent was not closed, or an operator has closed it.
+      guard metadata?.drain == nil, metadata?.has(.reactivation) != false || !recordsDrain else {
+        return error
+      }
+      try await maintenance.reopen(context)
+      notice = "\(agent.name) takes tasks again"
+    } catch {
+      notice = "\(agent.name) takes no tasks until the next \(dcosforge: "up")"
+    }
+    // The error of an interrupted step is not shown.
+    context.progress(notice)
+    return error.addingAdvice(notice)
+  }
+
+  private func empty(_ departure: Departure, _ context: StepContext) async throws(ForgeError)
+    -> (text: String, isChanged: Bool, warnings: [String])
+  {
+    let request = context.blueprint.request
+    guard let state = try await liveState(context), !state.id.isEmpty else {
+      return ("not drained: the agent does not respond", false, [])
+    }
+    if isBrief, state.running.isEmpty { return ("no tasks", false, []) }
+    if request.force || request.allowsDowntime, await context.listedAgents(id: state.id) == nil {
+      return ("not drained", false, ["\(agent.name) was not drained: Mesos has no leader"])
+    }
+    let asks = context.spec.asksMarathon
+    var warnings: [String] = []
+    let closing: (entry: AgentsReport.Agent, isClosed: Bool)?
+    do throws(ForgeError) {
+      // An agent that waits for its turn stays open, because the other one may need its room.
+      if asks, departure.returns, context.spec.batchSize > 1 {
+        warnings = try await watch("cannot be judged", context) { $0.claim(departure, $1) }
+      }
+      closing = try await maintenance.close(id: state.id, context)
+      // With no other agent to go to, an app has nothing to wait for.
+      if asks, let closing, !departure.isLast || departure.returns || request.command == .drain {
+        warnings += try await watch("cannot spare a replica", context) {
+          $0.evict(departure, isClosed: closing.isClosed, $1, at: context.wallSeconds)
+        }
+      }
+    } catch {
+      // A drain that Mesos has begun cannot be canceled, and without a leader nothing can be.
+      guard
+        error.category == .interrupted || error.summary.hasPrefix(Self.gaveUp) || withdrawsRecord
+      else { throw error }
+      throw await reopening(after: error, context)
+    }
+    guard let (entry, isClosed) = closing else { return ("not registered with Mesos", false, []) }
+    guard !departure.endsOnlyDocker else { return ("drained", true, warnings) }
+    guard !departure.erasesVolumes || entry.volumes.isEmpty else {
+      return ("drained, except for the tasks with persistent volumes", true, warnings)
+    }
+    let left = try await liveState(context)?.runningNames ?? []
+    guard !entry.canDrain else {
+      // Before DC/OS 2.0.5, an agent that is drained without tasks drops its next one (MESOS-10118).
+      if !left.isEmpty { try await maintenance.drain(id: entry.id, context) }
+      return ("drained", true, warnings)
+    }
+    if holdsAgent, !isClosed { try await maintenance.hold(context) }
+    if holdsAgent, !left.isEmpty {
+      warnings.append(
+        "DC/OS before 2.0 cannot empty an agent, so these tasks run on \(agent.name) until it is "
+          + "shut down: \(left.sorted().map(\.excerpt).brief)")
+    }
+    return (
+      left.isEmpty ? "drained" : "drained, except for \(left.count.of("task"))", true, warnings
+    )
+  }
+
+  /// Returns the agent's own state, or nil if it is dead. Mesos would list it for five more minutes.
+  private func liveState(_ context: StepContext) async throws(ForgeError) -> AgentStateReport? {
+    if agent.existing == nil, try await context.machines.vm(of: agent).record.state != .running {
+      return nil
+    }
+    // A master is asked first, because the run has no key for a wiped or retired agent.
+    if let state = try? await context.mesos.liveState(of: agent) { return state }
+    return context.spec.node(agent.name) == nil
+      || context.blueprint.replacement.nodes.contains(agent.name)
+      ? nil : try? await context.mesos.state(of: agent)
+  }
+
+  // MARK: waiting for apps
+
+  private static let gaveUp = "stopped waiting: "
+
+  private func abandonment(_ context: StepContext) -> ForgeError? {
+    context.drains.ledger.withLock(\.failedAgent).flatMap { $0 == agent.name ? nil : $0 }.map {
+      ForgeError(
+        .step, Self.gaveUp + "the run has failed on \($0)", on: "\(agent.name)",
+        next: [.retry("fix that, then run the command again")], disposition: .final)
+    }
+  }
+
+  /// Polls Marathon and does what `decide` says, until nothing is awaited. With `--allow-downtime`,
+  /// a wait that cannot end is returned as a warning.
+  private func watch(
+    _ failure: String, _ context: StepContext,
+    decide: (inout DrainLedger, [MarathonApp]) -> DrainLedger.Verdict
+  ) async throws(ForgeError) -> [String] {
+    let allowsDowntime = context.blueprint.request.allowsDowntime
+    var seen = context.now
+    var (progressed, hoped) = (seen, seen)
+    var status = "asking Marathon"
+    var error = stopped("Marathon does not answer", "")
+    return try await context.wait(timeout: error, maxInterval: .seconds(2)) {
+      if let failure = abandonment(context) { return .failed(failure) }
+      guard let listing = await context.drains.apps(after: seen, context) else {
+        return .pending(status, error)
+      }
+      seen = listing.requested
+      switch listing.apps {
+      case .failure(let cause):
+        guard cause.category != .interrupted else { return .failed(cause) }
+        status = "Marathon does not answer"
+        error = stopped(status, cause.observed)
+        if allowsDowntime { return .done(["went on, although \(status)"]) }
+      case .success(let apps):
+        let verdict = context.drains.ledger.withLock { decide(&$0, apps) }
+        let refusal = await kill(verdict.kills, context)
+        if let refusal, refusal.category == .refused { return .failed(refusal) }
+        guard let wait = verdict.waits.min(by: { $0.prospect < $1.prospect }) else {
+          return .done([])
+        }
+        status = "\(wait.app): \(wait.text)"
+        error = stopped(
+          "\(wait.app) \(failure)", wait.text + (refusal.map { "\n\($0.observed)" } ?? ""))
+        if verdict.hasProgressed || wait.prospect == .agent { progressed = context.now }
+        if verdict.hasProgressed || wait.prospect != .none { hoped = context.now }
+      }
+      guard
+        context.now.since(progressed) < context.limits.join,
+        context.now.since(hoped) < Self.stallLimit(context.spec.dcos.version)
+      else { return allowsDowntime ? .done(["went on, although \(status)"]) : .failed(error) }
+      return .pending(status, error)
+    }
+  }
+
+  /// Sends the kills, and returns the first error. The ledger repeats a kill that had no effect.
+  private func kill(_ paths: [String], _ context: StepContext) async -> ForgeError? {
+    let onlyDocker = context.drains.departures[agent.name]?.endsOnlyDocker == true
+    let loss = Loss.Key(.interrupt, onlyDocker ? .containers : .tasks, of: agent.name)
+    return await withTaskGroup(of: ForgeError?.self) { group in
+      var first: ForgeError?
+      for (index, path) in paths.enumerated() {
+        if index >= Self.killsAtOnce, let error = await group.next() { first = first ?? error }
+        group.addTask {
+          do throws(ForgeError) {
+            try await context.gate.incur([loss]) { () async throws(ForgeError) in
+              try await context.mesos.kill(path)
+            }
+            return nil
+          } catch {
+            return error
+          }
+        }
+      }
+      return await group.reduce(first) { $0 ?? $1 }
+    }
+  }
+
+  private func stopped(_ summary: String, _ observed: String) -> ForgeError {
+    ForgeError(
+      .timeout, Self.gaveUp + summary, on: "\(agent.name)", observed: observed,
+      next: [
+        .run("services", to: "see why, fix that, and run the command again"),
+        .retry("if the app may be down, go on", with: "--allow-downtime"),
+      ], disposition: .final)
+  }
+}

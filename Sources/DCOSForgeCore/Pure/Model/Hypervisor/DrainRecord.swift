@@ -1,0 +1,30 @@
+import ForgeSupport
+
+/// The operator's decision to keep an agent out of service, until `drain --undo`.
+package struct DrainRecord: Codable, Hashable, Sendable, CustomStringConvertible {
+  package static let reasonLimit = 200
+
+  /// The time in UTC, such as `2024-01-01T09:30:00Z`.
+  package let since: String
+  package let reason: String
+
+  package init(since: String, reason: String) {
+    self.since = since.printable.shortened(to: 30)
+    self.reason = reason.printable.shortened(to: Self.reasonLimit)
+  }
+
+  package var description: String { "since \(since)" + (reason.isEmpty ? "" : ": \(reason)") }
+}
+
+/// The record that an unfinished `restart --run` is done with a node.
+package struct PatchRecord: Hashable, Sendable {
+  /// A digest of the command, which may hold secrets.
+  package let digest: String
+  /// The time in seconds since 1970.
+  package let time: Int64
+
+  package init(digest: String, time: Int64) {
+    self.digest = digest
+    self.time = time
+  }
+}
