@@ -111,8 +111,8 @@ class Draw:
         is_healthy = self._now.is_healthy
         verb = self._random.choices(("stop", "restart", "start"), (2, 2, 1 if is_healthy else 6))[0]
         nodes = [] if verb != "restart" and self._maybe(0.4, "all") else self._selection()
-        options = {"stop": ("--yes",), "restart": ("--yes", *self._maybe(0.5, "--drain"))}
-        return self._command(verb, *nodes, *options.get(verb, ()), "-v", interrupted=0.35)
+        options = () if verb == "start" else ("--yes",)
+        return self._command(verb, *nodes, *options, "-v", interrupted=0.35)
 
     def _snapshot(self) -> Move:
         words = ("create", f"snapshot{self._number}x", *self._timeout)

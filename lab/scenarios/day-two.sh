@@ -171,7 +171,7 @@ stage_resize() {
   sed -i 's/master: {memory: 1GiB/master: {memory: 1152MiB/' "$own_file"
   expect 2 "plan shows the restarts" dcosforge plan
   cat "$work/out"
-  printed "kills 1 task: $app"
+  printed "drains 1 task: $app"
   expect 0 "up resizes" dcosforge up -o json
   grep '"step-finished"' "$work/out" | cut -c 1-260
   expect 0 "the leader was the last master" test "$(finished restart | cut -d ' ' -f 3)" = "$leader"

@@ -35,14 +35,12 @@ drain_state_is() {
 is_elected() { http "http://$1:5050/metrics/snapshot" | grep -E '/elected": *1'; }
 
 # Wipes the app's agent, with a short timeout for a stuck drain.
-wipe_briefly() { DCOSFORGE_LAB_JOIN=30s dcosforge wipe "$(node_name "$task_host")" --yes; }
+wipe_briefly() { DCOSFORGE_LAB_JOIN=30s dcosforge wipe "$(node_name "$task_host")" --yes "$@"; }
 
-# 1.13 to 2.0: --drain is refused, and a plain upgrade keeps the task.
+# 1.13 to 2.0: an upgrade keeps the task.
 stage_release() {
   expect 0 "every node runs Mesos 1.8.1" runs_mesos 1.8.1
   use_release "$release"
-  expect 8 "up --drain is refused: these agents cannot be drained" dcosforge up --drain
-  expect 0 "no agent was deactivated" all_agents_active
   expect 0 "upgrade to DC/OS $release" dcosforge up
   expect 0 "every node runs Mesos 1.9.0" runs_mesos 1.9.0
   expect 0 "the same task runs" until_true 120 is_same_task
@@ -99,10 +97,14 @@ stage_no-quorum() {
   expect 0 "the same task runs" until_true 120 is_same_task
 }
 
-# Mesos ends a drain only when the scheduler has acknowledged the end of every task.
+# Without Marathon, nobody knows whether the app can spare its task. Mesos ends a drain only when
+# the scheduler has acknowledged the end of every task.
 stage_no-scheduler() {
   expect 0 "Marathon stops" dcosforge exec --role master -- systemctl stop dcos-marathon
-  expect 7 "the drain times out" wipe_briefly
+  expect 7 "the wipe stops" wipe_briefly
+  printed 'Marathon does not answer'
+  expect 0 "and has reopened the agent" all_agents_active
+  expect 7 "with --allow-downtime, the drain times out" wipe_briefly --allow-downtime
   printed DRAINING
   expect 0 "Mesos reports DRAINING" drain_state_is DRAINING
   expect 0 "Marathon starts" dcosforge exec --role master -- systemctl start dcos-marathon

@@ -20,6 +20,14 @@ import Testing
     #expect(wrong == nil)
   }
 
+  @Test func recordsOfADrainAndAPatchKeepTheirStoredForm() throws {
+    let metadata = try read(
+      "drained-since='2024-01-01T09:30:00Z' drain-reason='&lt;a&gt; &amp; \"b\"' patched='ab12 7'")
+    #expect(metadata.drain == DrainRecord(since: "2024-01-01T09:30:00Z", reason: "<a> & \"b\""))
+    #expect(metadata.patch == PatchRecord(digest: "ab12", time: 7))
+    #expect(DomainXML.metadata(in: DomainXML.metadataXML(metadata)) == metadata)
+  }
+
   @Test func formsOfEarlierReleasesAreConverted() throws {
     #expect(
       try read("pending='wipe uninstalled'") == read("pending='replacement uninstalled wiping'"))

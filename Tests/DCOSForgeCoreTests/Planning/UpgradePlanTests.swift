@@ -176,15 +176,11 @@ import Testing
   }
 
   @Test(arguments: [DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 6)])
-  func upgradeWithDrainIsRefusedOnDCOS1AndDrainsAgentsOnDCOS2(_ version: DCOSVersion) throws {
+  func upgradeWithDrainDrainsTheAgents(_ version: DCOSVersion) throws {
     var spec = Samples.spec
     spec.dcos.version = version
     let wanted = Samples.wanted(spec).adding("resolvers: [1.1.1.1]")
     let plan = plan(wanted, drains: true, observed: Samples.complete(Samples.wanted(spec)))
-    guard version.drainsAgents else {
-      #expect(plan.refusals.first?.summary == "agents of DC/OS 1.13.9 cannot be drained")
-      return
-    }
     #expect(plan.refusals.isEmpty)
     let agent = try #require(plan.steps.last { $0.id.kind == .upgradeAgent })
     #expect(agent.reason.hasSuffix("; tasks are drained first"))

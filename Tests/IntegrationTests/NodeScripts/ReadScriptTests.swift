@@ -382,7 +382,7 @@ import Testing
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
       (.readHealth(request), 47, 59_000), (.readQuorum(masters: masters), 13, 17_000),
-      (.facts(blueprint.factsRequest(master)), 30, 61_000),
+      (.facts(blueprint.factsRequest(master)), 30, 64_000),
     ]
     for (task, processes, bytes) in costs {
       // The last field of `/proc/loadavg` is the most recently assigned process ID.

@@ -47,6 +47,13 @@ extension HealthReader {
     for index in health.nodes.indices where marked.contains(health.nodes[index].node) {
       health.nodes[index].isClosed = true
     }
+    health.notes += marked.subtracting(health.nodes.map(\.node)).sorted().map {
+      ForgeError(
+        .unreachable, "may take no tasks", on: "\($0)",
+        observed: "a run has drained it, and it is no longer in the cluster file",
+        next: [.run("up", to: "retire it, or put it back into the file first")], disposition: .final
+      )
+    }
     health.notes += health.nodes.filter(\.role.isAgent).compactMap { agent in
       let undo = Remedy.run(["drain", agent.node, "--undo"], to: "return it to service")
       func note(_ summary: String, _ observed: String, _ next: [Remedy]) -> ForgeError {

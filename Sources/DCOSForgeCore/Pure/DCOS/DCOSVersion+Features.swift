@@ -57,6 +57,9 @@ extension DCOSVersion {
   /// in `gen/dcos-config.yaml`).
   package var limitsAgentRemoval: Bool { self < DCOSVersion(1, 12, 0) }
 
+  /// Whether a drained agent may drop its next task (MESOS-10118).
+  package var dropsTaskAfterDrain: Bool { drainsAgents && self < DCOSVersion(2, 0, 5) }
+
   /// Whether preflight mistakes docker-init's version for Docker's, and so rejects 19.03 and later.
   package var misreadsDockerVersion: Bool {
     switch (major, minor) {

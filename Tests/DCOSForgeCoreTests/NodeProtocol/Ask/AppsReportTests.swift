@@ -23,6 +23,10 @@ struct AppsReportTests {
     return #"{"alive":\#(isAlive),"\#(field)":"2024-01-01T00:00:\#(second).000Z"}"#
   }
 
+  private static func failedAfterSuccess(at second: Int) -> String {
+    result(false, at: 40).dropLast() + #","lastSuccess":"2024-01-01T00:00:\#(second).000Z"}"#
+  }
+
   private static let passed = result(true, at: 40)
 
   @Test(arguments: [
@@ -32,6 +36,8 @@ struct AppsReportTests {
     ("TASK_RUNNING", [passed, result(true, at: 20)], .pending),
     ("TASK_RUNNING", [passed, result(false, at: 20)], .pending),
     ("TASK_RUNNING", [passed, result(false, at: 40)], .failing),
+    ("TASK_RUNNING", [passed, failedAfterSuccess(at: 20)], .pending),
+    ("TASK_RUNNING", [passed, failedAfterSuccess(at: 35)], .failing),
     ("TASK_KILLING", [passed, passed], .failing), ("TASK_UNREACHABLE", [passed, passed], .ended),
     ("TASK_KILLED", [passed, passed], .ended),
   ])

@@ -46,10 +46,12 @@ import Testing
     }
   }
 
-  @Test func wipeDrainsAnAgentOnlyOnDCOS2AndLater() throws {
+  @Test func wipeClosesAnAgentByTheMeansThatItsDCOSHas() throws {
     var spec = Samples.spec
     for (version, expected) in [
-      (DCOSVersion(1, 13, 9), ["markGone"]), (DCOSVersion(2, 0, 0), ["drain", "markGone"]),
+      (DCOSVersion(1, 11, 13), ["markGone"]),
+      (DCOSVersion(1, 13, 9), ["update", "markGone", "update"]),
+      (DCOSVersion(2, 0, 0), ["deactivate", "drain", "markGone"]),
     ] {
       spec.dcos.version = version
       let bench = try Bench.installed(spec)

@@ -124,6 +124,14 @@ import Testing
     #expect(bench.closedAgents == (work == .drain ? agent : []))
   }
 
+  @Test func upgradeThatDrainsByMaintenanceWindowsReopensEachAgentOnDCOS2() throws {
+    var bench = try Bench.installed(on: DCOSVersion(1, 13, 10))
+    try bench.deploy("web", on: [0, 1])
+    bench.spec.dcos.version = DCOSVersion(2, 0, 6)
+    #expect(try bench.run(Request(drains: true)).firstFailure == nil)
+    #expect(bench.fewestServing("web") == 1 && bench.closedAgents == [])
+  }
+
   @Test func parameterChangeMovesNoReplica() throws {
     var bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
     try bench.deploy("web", on: [0, 1])
@@ -160,6 +168,19 @@ import Testing
       #expect(text.contains(line))
     }
     #expect(try bench.run(restart(bench)).status == .success)
+  }
+
+  @Test func planCountsAReplicaThatMovesBesideOneThatCannot() throws {
+    let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
+    var app = MarathonApp(id: "/web", instances: 2, replicas: [])
+    var departures: [IPv4Address: Departure] = [:]
+    for (index, agent) in bench.spec.nodes(.agent).prefix(2).enumerated() {
+      app.replicas.append(.init(id: "\(index)", .ready, on: agent.address))
+      var departure = Departure(agent.name, at: agent.address)
+      (departure.returns, departure.isLast) = (false, index == 1)
+      departures[agent.address] = departure
+    }
+    #expect(AppOutlook(app, departures, allowsDowntime: false)?.floor == 0)
   }
 
   @Test func planOfDCOS111AnnouncesOnlyTheAppsWhoseReplicasMayShareAnAgent() throws {
@@ -203,6 +224,31 @@ import Testing
     #expect(try bench.metadata("lxb001").hasNoPendingWork)
   }
 
+  @Test(arguments: DCOSVersion.closings.dropFirst(), [false, true])
+  func wipeOrRetirementThatCannotEndReopensTheAgent(version: DCOSVersion, retires: Bool) throws {
+    var bench = try stuck(on: version)
+    let (spec, agent) = (bench.spec, bench.spec.nodes[4])
+    if retires { bench.spec.nodes.remove(at: 4) }
+    let report = try bench.run(
+      retires ? Request() : Request(.wipe([agent.name], .cluster(until: .health))))
+    #expect(report.firstFailure?.advice.contains("lxb001 takes tasks again") == true)
+    bench.spec = spec
+    #expect(bench.closedAgents == [] && bench.fewestServing("web") == 1)
+  }
+
+  @Test func statusNamesAnAgentThatAKilledRunClosedInOrderToRetireIt() throws {
+    var bench = try stuck(on: DCOSVersion(2, 2, 1))
+    bench.spec.nodes.remove(at: 4)
+    let world = bench.cluster.state
+    for change in 1...100 where bench.cluster.state.ensemble.drained.isEmpty {
+      bench = Bench(
+        SimulatedCluster(beginningWith: world, seed: 1, faults: .none), spec: bench.spec)
+      _ = try? bench.run(Request(), killAtChanges: world.changes + change)
+    }
+    try #require(!bench.cluster.state.ensemble.drained.isEmpty)
+    #expect(try bench.statusText().contains(#/lxb001:? may take no tasks/#))
+  }
+
   @Test func allowDowntimeGoesOnButStillWaitsForAppsThatCanMove() throws {
     let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
     try bench.deploy("pinned", on: [0, 0]) { $0.agents = [Samples.spec.nodes[4].address] }
@@ -241,6 +287,23 @@ import Testing
     #expect(plan.apps.map(\.ready) == [1])
     let report = try bench.run(Request(.power(.restart, [bench.agents[1]])))
     #expect(report.status == .success && report.elapsed < .seconds(180))
+  }
+
+  @Test func agentThatIsRestartingWhenItsTurnComesIsStillDrained() throws {
+    let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
+    try bench.deploy("web", on: [0, 0])
+    let (wanted, fault) = (bench.wanted, Fault.componentFails(bench.agents[0], .mesosAgent))
+    let request = Request(.power(.stop, [bench.agents[0]]))
+    let report = try Simulation.run(on: bench.cluster) { cluster in
+      let delegate = UnattendedDelegate(beforeRun: { cluster.plant(fault) })
+      async let _: Void = {
+        try? await cluster.clock.sleep(for: .seconds(20))
+        cluster.remove(fault)
+      }()
+      return try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
+        .run(delegate: delegate)
+    }.value
+    #expect(report.status == .success && bench.fewestServing("web") == 1)
   }
 
   @Test func runThatBeginsWhileAReplicaStartsWaitsForIt() throws {

@@ -18,7 +18,7 @@ extension DCOSVersion {
 }
 
 extension Bench {
-  static func installed(on version: DCOSVersion = DCOSVersion(2, 2, 1), seed: UInt64 = 1) throws
+  static func installed(on version: DCOSVersion, seed: UInt64 = 1) throws
     -> Bench
   {
     var spec = Samples.spec

@@ -63,7 +63,6 @@ import Testing
 
   @Test(arguments: DCOSVersion.closings) func drainOutlastsAWipe(version: DCOSVersion) throws {
     let bench = try drained(on: version)
-    bench.cluster.change { $0.marathon.idleAgents = [bench.spec.nodes[5].address] }
     try bench.wipe(["\(agent)"], rejoins: true).check()
     #expect(try bench.closedAgents == [agent] && bench.metadata("\(agent)").drain != nil)
   }
@@ -105,10 +104,24 @@ import Testing
     #expect(bench.cluster.state.ensemble.windows == #"{"windows":[\#(window)]}"#)
   }
 
+  @Test(arguments: DCOSVersion.closings.dropFirst())
+  func agentWithAnOperatorsFutureWindowIsDrainedAndStaysSo(version: DCOSVersion) throws {
+    let bench = try Bench.installed(on: version)
+    let address = bench.spec.nodes[5].address
+    bench.cluster.change {
+      $0.ensemble.windows =
+        #"{"windows":[{"machine_ids":[{"hostname":"\#(address)","ip":"\#(address)"}],"#
+        + #""unavailability":{"start":{"nanoseconds":1900000000000000001}}}]}"#
+    }
+    try bench.run(Request(.drain([agent], reason: nil))).check()
+    try bench.up().check()
+    #expect(try bench.node("\(agent)").isHeld || !bench.cluster.state.ensemble.drained.isEmpty)
+  }
+
   @Test func wipeTakesItsAgentOutOfTheMaintenanceWindow() throws {
     let bench = try Bench.installed(on: DCOSVersion(1, 13, 10))
-    try bench.wipe(["\(agent)"], rejoins: true).check()
-    #expect(bench.closedAgents == [])
+    try bench.wipe(["\(agent)"], rejoins: false).check()
+    #expect(!bench.cluster.state.isInMaintenance(bench.spec.nodes[5].address))
   }
 
   @Test func drainThatCannotEndLeavesNoRecord() throws {

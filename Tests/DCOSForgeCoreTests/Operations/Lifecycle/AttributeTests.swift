@@ -59,7 +59,10 @@ import Testing
         "rack: r1 → (none); ends its tasks, new agent ID",
       ])
     let tasks = try bench.plan().losses.filter { $0.key.object == .tasks }.map(\.detail)
-    #expect(tasks == ["1 task: task-0-of-lxb001", "1 task: task-0-of-lxb003"])
+    #expect(
+      tasks.map { $0.prefix { $0 != ";" } } == [
+        "1 task: task-0-of-lxb001", "1 task: task-0-of-lxb003",
+      ])
     #expect(try converges(bench))
     let agents = ["lxb001", "lxb002", "lxb003"]
     let found = try agents.map { try registered(bench, $0) }

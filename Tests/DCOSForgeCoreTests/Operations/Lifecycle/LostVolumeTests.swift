@@ -50,7 +50,7 @@ import Testing
 
   private func retireAgent(_ bench: inout Bench) throws {
     bench.spec.nodes.removeAll { $0.name == agent }
-    try bench.up().check()
+    try bench.up(yes: true).check()
   }
 
   private func deleteDisks(_ bench: Bench) throws -> RunReport {

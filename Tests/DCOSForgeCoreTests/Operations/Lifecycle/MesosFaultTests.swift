@@ -154,7 +154,7 @@ import Testing
       if case .changed(_, "reactivated") = event.kind { "an agent was reactivated" } else { nil }
     }
     let error = try failure(of: try upWithDrain(bench))
-    #expect(error.observed.contains("has not re-registered"), "\(error)")
+    #expect(error.observed.contains("has not registered"), "\(error)")
     #expect(error.advice.contains("deactivated"))
   }
 
@@ -165,28 +165,23 @@ import Testing
   }
 
   /// The masters run DC/OS 2.0, but the agents run 1.13 because the first one's upgrade failed.
-  @Test func wipeSkipsDrainingAnAgentOlderThanDCOS2() throws {
+  @Test func wipeDoesNotAskMesosToEmptyAnAgentOlderThanDCOS2() throws {
     var bench = try cluster(DCOSVersion(1, 13, 9))
     bench.spec.dcos.version = DCOSVersion(2, 0, 6)
-    let draining = bench.wanted
-    let refusal = #expect(throws: ForgeError.self) {
-      try Simulated.up(on: bench.cluster, wanted: draining, Request(drains: true))
-    }
-    #expect(refusal?.category == .refused && refusal?.advice.contains("--drain") == true)
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
     #expect(try bench.up().status != .success)
     let report = try bench.wipe(["lxb002"], rejoins: true)
     #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
     let drain = try #require(report.records.first { $0.step.id.kind == .drain })
-    #expect("\(drain.outcome)".contains("draining requires DC/OS 2.0"))
+    #expect("\(drain.outcome)".contains("drained, except for 1 task"))
   }
 
   @Test(arguments: [(4, true), (5, false)])
-  func planWarnsThatAnAgentMayDropATaskAfterADrainOnlyBeforeDCOS205(patch: Int, warns: Bool)
+  func runWarnsThatAnAgentMayDropATaskAfterADrainOnlyBeforeDCOS205(patch: Int, warns: Bool)
     throws
   {
     let bench = try cluster(DCOSVersion(2, 0, patch))
-    let warnings = try upWithDrain(bench).plan.warnings
+    let warnings = try upWithDrain(bench).records.map { "\($0.outcome)" }
     #expect(warnings.contains { $0.contains("MESOS-10118") } == warns)
   }
 }

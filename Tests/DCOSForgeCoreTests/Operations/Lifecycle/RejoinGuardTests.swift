@@ -123,7 +123,9 @@ import Testing
     #expect(report.status == .timeout && report.losses.isEmpty)
     for master in masters { bench.cluster.plant(.connectionRefused(master, times: 1000)) }
     #expect(try bench.plan(Request(restart)).refusals.map(\.category) == [.refused])
-    #expect(try bench.power(.stop, ["lxb001"]).status == .success)
+    let stop = Request.Action.power(.stop, [Self.agent])
+    #expect(try bench.run(Request(stop)).firstFailure?.advice.contains("--allow-downtime") == true)
+    #expect(try bench.run(Request(stop, allowsDowntime: true)).status == .success)
   }
 
   @Test(arguments: [2, 3]) func wipeRefusesAMajorityOfMastersEvenIfTheirDomainsAreUndefined(

@@ -169,11 +169,11 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func wipeDoesNotDrainAnAgentThatHasPersistentVolumes(hasVolume: Bool) throws {
+  func wipeDoesNotEmptyAnAgentThatHasPersistentVolumes(hasVolume: Bool) throws {
     let bench = try installed(draining: true)
     if hasVolume { bench.cluster.plant(.hasVolume(Samples.name("lxb001"), "db#data#1")) }
     bench.kill(.rejoin("lxb001"), after: .drain)
-    #expect(bench.cluster.state.ensemble.drained.isEmpty == hasVolume)
+    #expect(bench.cluster.state.isEmptied(bench.spec.nodes[4].address) == !hasVolume)
   }
 
   @Test func wipeRunsSyncOnTheOldVMBeforePoweringItOff() throws {

@@ -92,8 +92,11 @@ struct AgentDrain {
     -> (text: String, isChanged: Bool, warnings: [String])
   {
     let request = context.blueprint.request
-    guard let state = try await liveState(context), !state.id.isEmpty else {
-      return ("not drained: the agent does not respond", false, [])
+    guard let state = try await firstState(departure, context) else {
+      let warning = "\(agent.name) has stopped responding, so its replicas were not moved"
+      return (
+        "not drained: the agent does not respond", false, departure.isServing ? [warning] : []
+      )
     }
     if isBrief, state.running.isEmpty { return ("no tasks", false, []) }
     if request.force || request.allowsDowntime, await context.listedAgents(id: state.id) == nil {
@@ -127,16 +130,25 @@ struct AgentDrain {
       return ("drained, except for the tasks with persistent volumes", true, warnings)
     }
     let left = try await liveState(context)?.runningNames ?? []
-    guard !entry.canDrain else {
-      // Before DC/OS 2.0.5, an agent that is drained without tasks drops its next one (MESOS-10118).
-      if !left.isEmpty { try await maintenance.drain(id: entry.id, context) }
-      return ("drained", true, warnings)
+    if entry.canDrain {
+      guard !left.isEmpty else { return ("drained", true, warnings) }
+      if try await maintenance.drain(entry, context) {
+        if context.spec.dcos.version.dropsTaskAfterDrain, departure.returns || holdsAgent {
+          warnings.append(
+            "before DC/OS 2.0.5, \(agent.name) may drop the first task that it gets (MESOS-10118)")
+        }
+        return ("drained", true, warnings)
+      }
     }
     if holdsAgent, !isClosed { try await maintenance.hold(context) }
     if holdsAgent, !left.isEmpty {
+      let cause =
+        entry.canDrain
+        ? "Mesos does not empty an agent that has a maintenance window"
+        : "DC/OS before 2.0 cannot empty an agent"
       warnings.append(
-        "DC/OS before 2.0 cannot empty an agent, so these tasks run on \(agent.name) until it is "
-          + "shut down: \(left.sorted().map(\.excerpt).brief)")
+        "\(cause), so these tasks run on \(agent.name) until it is shut down: \(left.sorted().map(\.excerpt).brief)"
+      )
     }
     return (
       left.isEmpty ? "drained" : "drained, except for \(left.count.of("task"))", true, warnings
@@ -148,11 +160,25 @@ struct AgentDrain {
     if agent.existing == nil, try await context.machines.vm(of: agent).record.state != .running {
       return nil
     }
-    // A master is asked first, because the run has no key for a wiped or retired agent.
+    // A master is asked first, because the node's SSH may be what the run has to repair.
     if let state = try? await context.mesos.liveState(of: agent) { return state }
-    return context.spec.node(agent.name) == nil
-      || context.blueprint.replacement.nodes.contains(agent.name)
-      ? nil : try? await context.mesos.state(of: agent)
+    return context.hasKey(for: agent) ? try? await context.mesos.state(of: agent) : nil
+  }
+
+  /// Waits briefly for an agent on which the plan saw replicas serve, because they outlive a restart
+  /// of the Mesos agent.
+  private func firstState(_ departure: Departure, _ context: StepContext) async throws(ForgeError)
+    -> AgentStateReport?
+  {
+    let start = context.now
+    let error = stopped("the Mesos agent does not respond", "")
+    return try await context.wait(timeout: error) {
+      let state: AgentStateReport?
+      do throws(ForgeError) { state = try await liveState(context) } catch { return .failed(error) }
+      if let state, !state.id.isEmpty { return .done(state) }
+      return departure.isServing && context.now.since(start) < .seconds(30)
+        ? .pending("the Mesos agent does not respond", error) : .done(nil)
+    }
   }
 
   // MARK: waiting for apps

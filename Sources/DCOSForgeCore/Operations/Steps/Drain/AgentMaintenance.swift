@@ -37,12 +37,20 @@ struct AgentMaintenance {
     return (entry, entry.canDrain || schedule.closed[agent.address] != nil)
   }
 
-  /// Kills all tasks that are left, which Mesos cannot cancel.
-  func drain(id: String, _ context: StepContext) async throws(ForgeError) {
-    try await transition(failure: "drain did not complete", id: id, context) { listed in
+  /// Kills all tasks that are left, which Mesos cannot cancel. It refuses that for an agent in any
+  /// maintenance window (`drainAgent` in `http.cpp`), so false is returned for an operator's window.
+  func drain(_ entry: AgentsReport.Agent, _ context: StepContext) async throws(ForgeError) -> Bool {
+    let hostname = entry.customHostname ?? entry.hostname
+    let schedule = try await context.updateMaintenanceWindow { $0.closed[agent.address] = nil }
+    guard !schedule.hasOperatorsWindow(agent.address, hostname: hostname) else { return false }
+    try await transition(failure: "drain did not complete", id: entry.id, context) { listed in
       guard let listed, listed.drain == nil else { return .finish }
       return .send(.drain(agent: listed.id))
     }
+    if try await context.drainRecord(of: agent) != nil {
+      try await context.updateMaintenanceWindow { $0.close(agent.address, hostname: hostname) }
+    }
+    return true
   }
 
   /// Stops the Mesos agent until it is reopened, even across reboots.
@@ -62,24 +70,24 @@ struct AgentMaintenance {
     guard try await context.drainRecord(of: agent) == nil else { return }
     let version = context.spec.dcos.version
     let endsDrain = context.blueprint.request.command == .drain
-    if agent.existing == nil, endsDrain || !version.honorsMaintenance { try await release(context) }
+    if agent.existing == nil, context.hasKey(for: agent), endsDrain || !version.honorsMaintenance {
+      try await release(context)
+    }
     // The agent's ID may still change until the agent has registered.
     let id = try await JoinStep(agent: agent).registeredState(context).id
-    var canDrain = false
     try await transition(failure: "reactivation did not complete", id: id, context) { listed in
       guard let listed else { return .wait(.unregistered(agent.name)) }
-      canDrain = listed.canDrain
       guard listed.isDeactivated else { return .finish }
       // Reactivating a disconnected agent crashes the Mesos leader in DC/OS 2.0.0 to 2.0.4
       // (MESOS-10116).
-      if let state = try? await context.mesos.state(of: agent), listed.isRegistration(of: state) {
+      if let state = try? await context.state(of: agent), listed.isRegistration(of: state) {
         return .send(.reactivate(agent: listed.id))
       }
       var blocker = AgentTransition.Blocker.unregistered(agent.name)
       blocker.advice += " (if it has registered, synchronize the clocks and restart that unit)"
       return .wait(blocker)
     }
-    if version.honorsMaintenance, endsDrain || !canDrain {
+    if version.honorsMaintenance {
       try await context.updateMaintenanceWindow { $0.closed[agent.address] = nil }
     }
     try await context.machines.record(.reactivated, of: agent.existing == nil ? [agent] : [])

@@ -14,7 +14,8 @@ struct DrainStep: Step {
     }
     let node = NodeSpec(name: agent, role: vm.metadata.role, address: vm.metadata.address)
     guard context.blueprint.request.command != .stop else {
-      return try await AgentDrain(agent: node).run(context)
+      let alternative = "\(dcosforge: ["stop", agent, "--allow-downtime"]) needs no Mesos leader"
+      return try await AgentDrain(agent: node, alternative: alternative).run(context)
     }
     var entry: AgentsReport.Agent?
     try await runTransition(node.address, context) { listed in

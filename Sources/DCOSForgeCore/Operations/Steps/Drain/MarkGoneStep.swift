@@ -1,4 +1,5 @@
 import ForgeClusterAccess
+import ForgeDCOS
 import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
@@ -61,6 +62,11 @@ struct MarkGoneStep: Step {
     } catch  where error.category == .interrupted && entry != nil {
       // Marking an agent gone cannot be taken back, so finish it despite the interruption.
       try await run(context.ignoringStop)
+    }
+    // The maintenance window would keep tasks off the next agent at this address.
+    let version = context.spec.dcos.version
+    if version.honorsMaintenance, !version.drainsAgents, metadata.drain == nil {
+      try await context.updateMaintenanceWindow { $0.closed[metadata.address] = nil }
     }
     guard let entry else {
       return try await RecordedAgent(metadata: metadata, erasesNow: erasesNow).markGone(context)

@@ -64,6 +64,22 @@ extension StepContext {
     return try await machines.findVM(of: node.name)?.metadata.drain
   }
 
+  /// Returns whether the run can log in to the agent as it was when the plan was made. It cannot if
+  /// it wipes or retires it.
+  func hasKey(for agent: NodeSpec) -> Bool {
+    spec.node(agent.name) != nil && !blueprint.replacement.nodes.contains(agent.name)
+  }
+
+  /// Returns the agent's own state, through a master if the run may lack its host key.
+  func state(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport {
+    guard !hasKey(for: agent) else { return try await mesos.state(of: agent) }
+    guard let state = try await mesos.liveState(of: agent) else {
+      throw ForgeError(
+        .unreachable, "the Mesos agent does not respond", on: "\(agent.name)", disposition: .retry)
+    }
+    return state
+  }
+
   /// Changes the window of dcosforge in Mesos's maintenance schedule, and returns the schedule as it
   /// is read back. An update replaces the whole schedule, so only one step makes one at a time.
   @discardableResult
@@ -100,18 +116,18 @@ extension StepContext {
   }
 
   /// Closes the drained `agents` again, in case one has a new ID, VM or masters, and takes from the
-  /// maintenance window the agents that are wiped or retired. Returns warnings.
+  /// maintenance window the agents that are retired. Returns warnings.
   func keepDrained(_ agents: [NodeSpec]) async throws(ForgeError) -> [String] {
     var warnings: [String] = []
     let hasWindows = spec.dcos.version.honorsMaintenance
     for agent in agents where try await machines.vm(of: agent).record.state == .running {
       let maintenance = AgentMaintenance(agent: agent)
-      // An upgrade from DC/OS 1.11 finds the Mesos agent stopped.
       if hasWindows {
-        try await updateMaintenanceWindow {
+        let schedule = try await updateMaintenanceWindow {
           $0.close(agent.address, hostname: $0.closed[agent.address] ?? "\(agent.address)")
         }
-        try? await maintenance.release(self)
+        // An upgrade from DC/OS 1.11 finds the Mesos agent stopped.
+        if schedule.closed[agent.address] != nil { try? await maintenance.release(self) }
       }
       guard let state = try? await mesos.state(of: agent), !state.id.isEmpty else { continue }
       let isClosed = try await maintenance.close(id: state.id, self)?.isClosed ?? true

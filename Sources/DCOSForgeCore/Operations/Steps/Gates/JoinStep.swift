@@ -16,9 +16,8 @@ struct JoinStep: Step {
   private static let pollCost = Duration.milliseconds(30)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    if !context.spec.dcos.version.honorsMaintenance, try await context.drainRecord(of: agent) != nil
-    {
-      return .unchanged("drained, so the Mesos agent is stopped")
+    if !context.spec.dcos.version.drainsAgents, context.drains.records[agent.name] != nil {
+      return .unchanged("drained, so the Mesos agent may be stopped")
     }
     var round = 0
     var watch = context.faultWatch
@@ -51,7 +50,7 @@ struct JoinStep: Step {
       round += 1
       status = "the Mesos agent has not registered yet"
       do throws(ForgeError) {
-        let state = try await context.mesos.state(of: agent)
+        let state = try await context.state(of: agent)
         guard !state.id.isEmpty else { return .pending(status, failure()) }
         let list = try await context.mesos.agents(via: master, id: state.id)
         let isListed = list.readable.contains {

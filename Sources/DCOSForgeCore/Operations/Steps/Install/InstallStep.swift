@@ -1,3 +1,5 @@
+import ForgeClusterAccess
+import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -11,6 +13,13 @@ struct InstallStep: Step {
     let installation = Installation(of: node, files: try files.get(), context)
     if context.blueprint.generation(node) > 1 {
       try await context.machines.record(.installerStarted, of: [node])
+    }
+    // Nothing else keeps tasks off a drained agent from its first second. One that has kept its
+    // data disks must register, so that its volumes can be checked.
+    if !context.spec.dcos.version.honorsMaintenance, context.drains.records[node.name] != nil,
+      try await !context.machines.vm(of: node).metadata.isReimaging
+    {
+      try await AgentMaintenance(agent: node).hold(context)
     }
     let result = try await context.runWithProgress(
       .install(installation), on: node, timeout: context.limits.install)

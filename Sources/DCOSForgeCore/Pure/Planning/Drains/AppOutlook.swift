@@ -7,10 +7,12 @@ package struct AppOutlook: Hashable, Sendable {
   package let id: String
   package let instances: Int
   /// The number of replicas that were ready when the plan was made.
-  package let ready: Int
+  package internal(set) var ready: Int
   /// The fewest ready replicas that the run leaves.
   package let floor: Int
   package let hasHealthChecks: Bool
+  /// The number of replicas that end with their agents, without a wait.
+  let unasked: Int
   /// What happens to the app and why, if the run may take it down or below its minimum.
   package private(set) var gap: String?
 
@@ -26,7 +28,9 @@ package struct AppOutlook: Hashable, Sendable {
       departures.count > 1 && !app.isOnePerAgent && !app.isResident
       && hosts.contains { !$0.canClose }
     let perAgent = stranded.filter(\.returns).gathered(by: \.address).map(\.count).max() ?? 0
-    let lost = mayGather ? app.instances : max(1, perAgent + stranded.count { !$0.returns })
+    let moving = hosts.count > stranded.count ? 1 : 0
+    let lost = mayGather ? app.instances : max(moving, perAgent) + stranded.count { !$0.returns }
+    unasked = hosts.count { $0.isLast && !$0.returns }
     id = app.id
     instances = app.instances
     ready = app.readyCount

@@ -83,6 +83,10 @@ struct AppReview {
   }
 
   private func add(_ apps: [MarathonApp], to plan: inout Plan) {
+    let serving = Set(apps.flatMap(\.replicas).filter { $0.condition == .ready }.map(\.address))
+    for (name, departure) in plan.departures where serving.contains(departure.address) {
+      plan.departures[name]?.isServing = true
+    }
     let drained = Set(
       plan.steps.filter { Self.draining.contains($0.id.kind) }.compactMap(\.id.node))
     let isForced = request.force && request.command == .wipe
@@ -94,6 +98,15 @@ struct AppReview {
     }
     plan.apps = apps.compactMap {
       AppOutlook($0, byAddress, allowsDowntime: request.allowsDowntime)
+    }
+    let returning = byAddress.filter { $0.value.returns && $0.value.canClose }
+    if !spec.dcos.version.drainsAgents,
+      apps.contains(where: { app in
+        app.isResident && app.replicas.contains { $0.address.flatMap { returning[$0] } != nil }
+      })
+    {
+      plan.warnings.append(
+        "before DC/OS 2.0, a task with a volume may start five minutes after its agent is back")
     }
     let moves = plan.apps.map(\.instances).filter { $0 > 1 }.max().map {
       min($0, Self.countedMoves)

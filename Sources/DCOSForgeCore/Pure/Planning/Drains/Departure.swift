@@ -12,6 +12,8 @@ package struct Departure: Hashable, Sendable {
   /// Whether DC/OS can keep new tasks off the agent.
   package var canClose = true
   package var endsOnlyDocker = false
+  /// Whether a replica on it was ready when the plan was made.
+  package var isServing = false
   /// Whether its persistent volumes are erased. Their tasks are then left running, because Marathon
   /// releases a volume only if its task ends as TASK_GONE_BY_OPERATOR (`InstanceUpdater.scala`).
   package var erasesVolumes = false

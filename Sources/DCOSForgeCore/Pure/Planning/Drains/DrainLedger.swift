@@ -108,6 +108,11 @@ package struct DrainLedger: Sendable {
       let since = known == nil ? min(replica.started ?? now, now) : known?.readySince ?? now
       sightings[replica.launch] = (known?.first ?? now, replica.condition == .ready ? since : nil)
     }
+    // An app that has recovered since the plan was made no longer counts as short.
+    for app in apps {
+      let ready = app.replicas.count { counts($0, of: app) && isSettled($0, of: app, at: now) }
+      if ready > outlooks[app.id]?.ready ?? .max { outlooks[app.id]?.ready = ready }
+    }
   }
 
   /// Reserves all of the agent's apps for it, or none of them.
@@ -185,14 +190,19 @@ package struct DrainLedger: Sendable {
     // The plan may have announced less than the minimum. Even then, a replica that is on its way is
     // awaited, and only those are excused that cannot move or were missing from the start.
     let stranded =
-      toll.stranded
+      toll.stranded + outlook.unasked
       + tolls[app.id, default: [:]].filter { $0.key != agent.address && !agent.returns }
       .map(\.value.stranded).reduce(0, +)
     let required = max(outlook.floor, min(app.minimum, outlook.ready - 1) - stranded)
     let since = toll.waitingSince ?? now
     toll.waitingSince = since
     let starting = others.filter { isStarting($0, of: app, at: now) }
-    let isQueued = app.queued > stranded && app.waitReason == nil
+    // Marathon queues a replacement only once the killed replica has ended.
+    let isReplacing =
+      !app.isResident && !agent.isLast
+      && (now - toll.lastKill < Self.resendInterval
+        || app.replicas.contains { agent.ends($0, of: app) && (givenUp[$0.launch] ?? nil) != nil })
+    let isQueued = (app.queued > stranded || isReplacing) && app.waitReason == nil
     let patience = app.readyCount > 0 ? Self.patience.some : Self.patience.none
     let isComing =
       now - since < patience
@@ -200,8 +210,10 @@ package struct DrainLedger: Sendable {
     let away = lastAgents[app.id].flatMap { active[$0] }.flatMap {
       $0 != agent && $0.returns && emptied.contains($0.address) ? $0 : nil
     }
-    if ready >= required || allowsDowntime, !isComing, away == nil { return nil }
-    return wait(for: app, isStarting: !starting.isEmpty, away: away, at: now)
+    let isOptional = ready >= required || allowsDowntime
+    if isOptional, !isComing, away == nil { return nil }
+    return wait(
+      for: app, isStarting: !starting.isEmpty || isOptional && isComing, away: away, at: now)
   }
 
   /// Returns what is awaited before the apps that the agent has disturbed are as they were. A single

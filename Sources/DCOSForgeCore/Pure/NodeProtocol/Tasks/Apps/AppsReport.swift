@@ -112,9 +112,14 @@ private struct Apps: Decodable {
       func isOwn(_ result: String?) -> Bool { time(result).map { $0 >= start ?? $0 } ?? false }
       let results = (healthCheckResults ?? []).compactMap(\.self)
       let passed = results.count { $0.alive && isOwn($0.lastSuccess) }
+      // After a success of the task before it, Marathon grants no grace period, and so records the
+      // failures of a task that is only starting (`HealthCheckActor.scala`).
+      let isFailing = results.contains {
+        !$0.alive && isOwn($0.lastFailure) && ($0.lastSuccess == nil || isOwn($0.lastSuccess))
+      }
       let condition: MarathonApp.Replica.Condition =
         switch state {
-        case "TASK_RUNNING" where results.contains { !$0.alive && isOwn($0.lastFailure) }: .failing
+        case "TASK_RUNNING" where isFailing: .failing
         case "TASK_RUNNING": passed >= checks ? .ready : .pending
         // Marathon 1.6 and 1.7 show a resident task that has ended as staging, but without a time
         // (`TaskConversion.scala`).

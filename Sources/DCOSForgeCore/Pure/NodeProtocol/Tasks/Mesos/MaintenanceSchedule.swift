@@ -36,10 +36,13 @@ package struct MaintenanceSchedule: Hashable, Sendable {
 
   /// Puts the agent into the window, unless it has one from an operator: Mesos allows only one.
   package mutating func close(_ address: IPv4Address, hostname: String) {
-    let isScheduled = Self.machines(in: others).contains {
+    if !hasOperatorsWindow(address, hostname: hostname) { closed[address] = hostname }
+  }
+
+  package func hasOperatorsWindow(_ address: IPv4Address, hostname: String) -> Bool {
+    Self.machines(in: others).contains {
       $0["ip"]?.text == "\(address)" && $0["hostname"]?.text?.lowercased() == hostname.lowercased()
     }
-    if !isScheduled { closed[address] = hostname }
   }
 
   /// The call that replaces Mesos's schedule with this one.
