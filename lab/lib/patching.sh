@@ -3,7 +3,7 @@
 
 declare -A ports=([spread]=18080 [loose]=18081 [single]=18082)
 patch='echo patched >>/root/patches'
-check='test -d /opt/mesosphere || test "$DCOSFORGE_ROLE" = bootstrap'
+check='systemctl is-active docker'
 
 answers() { curl -sf -m 1 -o /dev/null "http://$2:${ports[$1]}/"; }
 

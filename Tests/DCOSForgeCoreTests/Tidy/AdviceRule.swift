@@ -3,7 +3,7 @@ enum AdviceRule {
   /// Commands that remove what DC/OS or its tasks need, and that always have a narrower form.
   private static let never = """
     docker (?:system|network|volume) prune|docker image prune (?:-a|--all)|--remove-all-storage\
-    |xfs_repair -L|(?:yum|dnf) (?:-y )?(?:update|upgrade|autoremove)|iptables (?:-F|--flush)\
+    |xfs_repair -L|(?:yum|dnf) (?:-y )?autoremove|iptables (?:-F|--flush)\
     |nft flush|dcos marathon (?:app|pod|group) remove|pkgpanda uninstall
     """
 

@@ -24,6 +24,14 @@ import Testing
     #expect(sandbox.node.read("var/lib/dcosforge/dcosforge-command.sh") == nil)
   }
 
+  @Test func dockerIsLockedBeforeTheCommandRuns() async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.link(["dd"])
+    try sandbox.node.program("usr/local/sbin/rpm", "[ $2 = docker-ce ]")
+    try sandbox.node.write("etc/yum.conf", "[main]\n")
+    #expect(try await run("cat /etc/yum.conf", in: sandbox).output.contains("exclude=docker-ce*"))
+  }
+
   @Test func commandThatFailsReportsItsStatusAndOutput() async throws {
     let report = try await run("echo no space left >&2; exit 3", in: InstallSandbox())
     let error = try #require(report.failure(ofOption: "--run", on: agent.name))

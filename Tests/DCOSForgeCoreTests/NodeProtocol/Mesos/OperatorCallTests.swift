@@ -50,7 +50,7 @@ import Testing
     var spec = Samples.spec
     for (version, expected) in [
       (DCOSVersion(1, 11, 13), ["markGone"]),
-      (DCOSVersion(1, 13, 9), ["update", "markGone", "update"]),
+      (DCOSVersion(1, 13, 9), ["update", "update", "markGone"]),
       (DCOSVersion(2, 0, 0), ["deactivate", "drain", "markGone"]),
     ] {
       spec.dcos.version = version

@@ -162,7 +162,7 @@ import Testing
       "/db will be down until lxb003 is back: its volumes cannot move",
       "/cron will be down while its only replica moves",
       "/short may be down: it is already short, with 1 of 2 replicas ready",
-      "Apps that stay up:\n  /web: at least 1 of its 2 replicas, judged by its ports and age",
+      "Apps that stay up:\n  /web: at least 1 of 2 replicas, judged by ports and age",
       "not Marathon's, so ended without asking: task-0-of-lxb002 of batch",
     ] {
       #expect(text.contains(line))
@@ -238,11 +238,10 @@ import Testing
 
   @Test func statusNamesAnAgentThatAKilledRunClosedInOrderToRetireIt() throws {
     var bench = try stuck(on: DCOSVersion(2, 2, 1))
-    bench.spec.nodes.remove(at: 4)
-    let world = bench.cluster.state
+    let (world, spec) = (bench.cluster.state, bench.spec)
     for change in 1...100 where bench.cluster.state.ensemble.drained.isEmpty {
-      bench = Bench(
-        SimulatedCluster(beginningWith: world, seed: 1, faults: .none), spec: bench.spec)
+      bench = Bench(SimulatedCluster(beginningWith: world, seed: 1, faults: .none), spec: spec)
+      bench.spec.nodes.remove(at: 4)
       _ = try? bench.run(Request(), killAtChanges: world.changes + change)
     }
     try #require(!bench.cluster.state.ensemble.drained.isEmpty)

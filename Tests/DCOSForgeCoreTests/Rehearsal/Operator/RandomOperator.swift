@@ -9,6 +9,7 @@
 @testable import ForgeReporting
 @testable import ForgeSupport
 @testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 @testable import ForgeWorkflows
 @testable import ForgeWorld
 

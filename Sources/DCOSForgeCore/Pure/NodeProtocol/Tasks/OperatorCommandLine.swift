@@ -4,20 +4,25 @@ package import ForgeModel
 package struct OperatorCommandLine: Hashable, Sendable {
   package let line: String
   let environment: [String]
+  let dockerPackages: [String]
 
   package init(_ line: String, on node: NodeSpec, of spec: ClusterSpec) {
     self.line = line
     environment = spec.scriptEnvironment(on: node)
+    dockerPackages = spec.packages.dockerPackages(of: spec.packages.dockerVersion)
   }
 }
 
 extension NodeScript {
   static func runCommand(_ command: OperatorCommandLine) -> NodeScript {
     NodeScript(
-      [("line", .text(command.line)), ("environment", .list(command.environment))],
+      [
+        ("line", .text(command.line)), ("environment", .list(command.environment)),
+        ("docker_packages", .list(command.dockerPackages)),
+      ],
       files: [
         PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
-        PackageResources.run_command_sh,
+        PackageResources.fixes_sh, PackageResources.docker_lock_sh, PackageResources.run_command_sh,
       ])
   }
 }

@@ -60,7 +60,7 @@ package struct AppOutlook: Hashable, Sendable {
 
   /// The promise to an app without a ``gap``.
   package var promise: String {
-    "at least \(floor) of its \(instances) replicas, judged by "
-      + (hasHealthChecks ? "its health checks" : "its ports and age: it has no health check")
+    "at least \(floor) of \(instances) replicas, judged by "
+      + (hasHealthChecks ? "health checks" : "ports and age, for lack of a health check")
   }
 }

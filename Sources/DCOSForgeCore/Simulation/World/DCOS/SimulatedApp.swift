@@ -38,6 +38,6 @@ struct SimulatedApp: Sendable {
   var agents: Set<IPv4Address>?
   var minimumHealthCapacity = 1.0
   var replicas: [Replica] = []
-  /// The fewest replicas that have served at once, since `resetFewestServing`.
+  /// The fewest replicas that have served at once, since a test last set it.
   var fewestServing = 0
 }

@@ -11,11 +11,6 @@ extension SimulatedWorld {
   /// Mesos's default `kill_policy`.
   private static let killGracePeriod = Duration.seconds(3)
 
-  mutating func deploy(_ app: SimulatedApp, as name: String) {
-    marathon.replicated[name] = app
-    launchReplicas()
-  }
-
   /// Returns whether the replica's process exists, whatever Marathon believes.
   func runs(_ replica: SimulatedApp.Replica) -> Bool {
     guard let node = machines[replica.host.disk], node.exists, node.isUp else { return false }
@@ -29,12 +24,6 @@ extension SimulatedWorld {
 
   func servingCount(of app: SimulatedApp) -> Int { app.replicas.count { serves($0, of: app) } }
 
-  mutating func resetFewestServing() {
-    for (name, count) in marathon.replicated.mapValues(servingCount) {
-      marathon.replicated[name]?.fewestServing = count
-    }
-  }
-
   mutating func recordServingReplicas() {
     for (name, app) in marathon.replicated {
       let fewest = min(app.fewestServing, servingCount(of: app))
@@ -42,10 +31,12 @@ extension SimulatedWorld {
     }
   }
 
+  func hasWindow(_ agent: IPv4Address) -> Bool { ensemble.windows.contains("\"ip\":\"\(agent)\"") }
+
   /// Returns whether a maintenance window makes Marathon decline the agent's offers. DC/OS 1.11
   /// leaves that feature off.
   func isInMaintenance(_ agent: IPv4Address) -> Bool {
-    guard ensemble.windows.contains(#""ip":"\#(agent)""#) else { return false }
+    guard hasWindow(agent) else { return false }
     let leader = ensemble.mesosLeader.flatMap(disk).flatMap { machines[$0] }
     return leader.flatMap { DCOSVersion(release(of: $0)) } ?? .default >= DCOSVersion(1, 12, 0)
   }

@@ -206,7 +206,7 @@ extension SimulatedWorld {
     case (.markGone, let agent?): deregister(agent)
     case (.drain, let agent?):
       guard canDrain(agent) else { return (400, "Agent \(call.agent) is not capable of draining") }
-      guard !ensemble.windows.contains(#""ip":"\#(agent)""#) else {
+      guard !hasWindow(agent) else {
         return (400, "Agent \(call.agent) is part of a maintenance schedule")
       }
       ensemble.drained.insert(agent)

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Runs a command of the operator. Parameters: line, environment (NAME=VALUE).
+# Runs a command of the operator. Parameters: line, environment (NAME=VALUE), docker_packages.
 
 unit=dcosforge-command
 
@@ -17,6 +17,10 @@ key=$(sha256sum <<<"$line")
 join_detached "$key"
 if ((!joined)); then
   mkdir -p "$state_folder" || die "cannot create $state_folder"
+  # A node that an earlier release installed lacks the lock until the next `up`.
+  if rpm -q "${docker_packages[0]}" &>/dev/null && ! fix_docker_lock; then
+    die "cannot keep yum from replacing Docker: $problem"
+  fi
   # The command and its output may hold secrets.
   umask 077
   # shellcheck disable=SC2034 # read by detached.sh
