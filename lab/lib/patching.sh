@@ -26,7 +26,8 @@ start_web() {
         "gracePeriodSeconds": 300, "intervalSeconds": 3, "timeoutSeconds": 10}]}'
 }
 
-before_stage() {
+# Starts the apps if they are missing, and waits until all their replicas serve.
+all_serve() {
   start_web spread 2 '"constraints": [["hostname", "UNIQUE"]],'
   start_web loose 2
   start_web single 1
@@ -54,6 +55,7 @@ poll() {
 # polled STATUS TEXT COMMAND...: like `expect`, and fails if an app was down without notice.
 polled() {
   local name down pids=()
+  all_serve
   touch "$work/polling"
   for name in "${!ports[@]}"; do
     poll "$name" >"$work/$name.polls" &

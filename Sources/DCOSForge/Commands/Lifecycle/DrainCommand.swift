@@ -14,7 +14,7 @@ struct DrainCommand: AsyncParsableCommand, ChangingCommand {
       up, repair, start and restart leave it off, unless start or restart names it. status and \
       nodes show the time and the reason.
       Exit codes: 7 an app could not spare a replica, and the agent is back in service; 8 the \
-      drain was not confirmed.
+      drain was refused or not confirmed.
       Examples:
         dcosforge drain lxb002 --reason 'new disks on its host'
         dcosforge drain lxb002 --undo

@@ -44,8 +44,11 @@ extension HealthReader {
       ownership.vms.filter {
         $0.record.state == .running && ($0.metadata.awaitsReactivation || $0.metadata.isReimaging)
       }.map(\.metadata.node))
-    for index in health.nodes.indices where marked.contains(health.nodes[index].node) {
-      health.nodes[index].isClosed = true
+    // An agent that a run has closed and stopped is reopened by `start`.
+    let stopped = Set(ownership.vms.filter { !$0.record.state.isOn }.map(\.metadata.node))
+    for (index, node) in health.nodes.enumerated() {
+      health.nodes[index].isClosed =
+        marked.contains(node.node) || node.isClosed && !stopped.contains(node.node)
     }
     health.notes += marked.subtracting(health.nodes.map(\.node)).sorted().map {
       ForgeError(

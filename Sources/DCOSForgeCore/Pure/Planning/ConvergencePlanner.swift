@@ -221,7 +221,8 @@ struct ConvergencePlanner {
       else { return nil }
       return ForgeError(
         .refused, "would have to be replaced too, but this wipe does not name it", on: "\(node)",
-        observed: step.reason, next: [.run("up", to: "bring it back first")], disposition: .final)
+        observed: step.reason, next: [.run(["up", node], to: "bring it back first")],
+        disposition: .final)
     }
   }
 

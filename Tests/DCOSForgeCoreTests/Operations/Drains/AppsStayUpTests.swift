@@ -160,7 +160,7 @@ import Testing
     let text = PlanText(bench.spec, try bench.plan(restart(bench))).lines.joined(separator: "\n")
     for line in [
       "/db will be down until lxb003 is back: its volumes cannot move",
-      "/cron will be down while its only replica moves",
+      "/cron will be down until Marathon starts its only replica again",
       "/short may be down: it is already short, with 1 of 2 replicas ready",
       "Apps that stay up:\n  /web: at least 1 of 2 replicas, judged by ports and age",
       "not Marathon's, so ended without asking: task-0-of-lxb002 of batch",
@@ -312,6 +312,19 @@ import Testing
       #expect(try bench.run(Request(.power(.stop, [agent]))).status == .success)
     }
     #expect(bench.fewestServing("web") == 1)
+  }
+
+  @Test(arguments: SimulatedApp.Check.allCases)
+  func appWhoseSecondReplicaIsStartingOnTheSameAgentStaysUp(check: SimulatedApp.Check) throws {
+    let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
+    let pinned = Set([bench.spec.nodes[4].address])
+    try bench.deploy("web", on: [0]) { ($0.check, $0.agents) = (check, pinned) }
+    bench.cluster.change {
+      $0.marathon.replicated["web"]?.instances = 2
+      $0.launchReplicas()
+    }
+    let report = try bench.run(Request(.power(.stop, [bench.agents[0]])))
+    #expect(report.status == .timeout && bench.fewestServing("web") == 1)
   }
 
   @Test func agentWithoutTasksIsRestartedWithoutACallToMesos() throws {

@@ -53,6 +53,7 @@ import Testing
     }
     let status = try bench.statusText()
     #expect(status.contains(#/drained since 2024-\S+Z: new <disks> & "fans"/#))
+    #expect(!status.contains("inactive"))
     #expect(status.contains("is healthy") && bench.fewestServing("web") == 1)
 
     try bench.run(Request(.undoDrain([agent]))).check()
@@ -129,6 +130,29 @@ import Testing
     try bench.deploy("web", on: [1, 1]) { $0.agents = [Samples.spec.nodes[5].address] }
     #expect(try bench.run(Request(.drain([agent], reason: nil))).status == .timeout)
     #expect(try bench.closedAgents == [] && bench.metadata("\(agent)").drain == nil)
+  }
+
+  @Test func drainIsRefusedWhileTheMastersAreOff() throws {
+    let bench = try Bench.installed()
+    for master in bench.spec.nodes(.master) { bench.cluster.powerOff(master.name) }
+    expectError(.refused, "most masters are off") {
+      try bench.run(Request(.drain([agent], reason: nil)))
+    }
+  }
+
+  @Test(arguments: DCOSVersion.closings)
+  func undoWhileTheClusterIsOffTakesEffectWithItsStart(version: DCOSVersion) throws {
+    let bench = try drained(on: version)
+    try bench.power(.stop).check()
+    try bench.run(Request(.undoDrain([agent]))).check()
+    try bench.power(.start).check()
+    #expect(try bench.closedAgents == [] && bench.node("\(agent)").isUp)
+  }
+
+  @Test func statusDoesNotAdviseAnUndoForAnAgentThatIsMerelyStopped() throws {
+    let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
+    try bench.power(.stop, ["\(agent)"]).check()
+    #expect(try !bench.statusText().contains("--undo"))
   }
 
   @Test func masterCannotBeDrained() throws {

@@ -264,7 +264,8 @@ struct AgentDrain {
     ForgeError(
       .timeout, Self.gaveUp + summary, on: "\(agent.name)", observed: observed,
       next: [
-        .run("services", to: "see why, fix that, and run the command again"),
+        .run("services", to: "see why, and how much room the agents have"),
+        .retry("fix that, then run the command again"),
         .retry("if the app may be down, go on", with: "--allow-downtime"),
       ], disposition: .final)
   }

@@ -65,12 +65,21 @@ struct AgentMaintenance {
     try await change(.releaseAgent(agent.role), context)
   }
 
+  /// Puts a drained agent into the maintenance window, and then starts its Mesos agent, which was
+  /// stopped if it was drained on DC/OS 1.11 or while Mesos had no leader.
+  func replaceHoldByWindow(_ context: StepContext) async throws(ForgeError) {
+    guard context.spec.dcos.version.honorsMaintenance else { return }
+    let schedule = try await context.updateMaintenanceWindow {
+      $0.close(agent.address, hostname: $0.closed[agent.address] ?? "\(agent.address)")
+    }
+    if schedule.closed[agent.address] != nil { try? await release(context) }
+  }
+
   /// Lets the agent take tasks again, unless `drain` keeps it out.
   func reopen(_ context: StepContext) async throws(ForgeError) {
     guard try await context.drainRecord(of: agent) == nil else { return }
     let version = context.spec.dcos.version
-    let endsDrain = context.blueprint.request.command == .drain
-    if agent.existing == nil, context.hasKey(for: agent), endsDrain || !version.honorsMaintenance {
+    if agent.existing == nil, context.hasKey(for: agent) {
       try await release(context)
     }
     // The agent's ID may still change until the agent has registered.

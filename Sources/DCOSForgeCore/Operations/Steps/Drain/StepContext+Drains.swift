@@ -122,13 +122,7 @@ extension StepContext {
     let hasWindows = spec.dcos.version.honorsMaintenance
     for agent in agents where try await machines.vm(of: agent).record.state == .running {
       let maintenance = AgentMaintenance(agent: agent)
-      if hasWindows {
-        let schedule = try await updateMaintenanceWindow {
-          $0.close(agent.address, hostname: $0.closed[agent.address] ?? "\(agent.address)")
-        }
-        // An upgrade from DC/OS 1.11 finds the Mesos agent stopped.
-        if schedule.closed[agent.address] != nil { try? await maintenance.release(self) }
-      }
+      try await maintenance.replaceHoldByWindow(self)
       guard let state = try? await mesos.state(of: agent), !state.id.isEmpty else { continue }
       let isClosed = try await maintenance.close(id: state.id, self)?.isClosed ?? true
       if !state.running.isEmpty {

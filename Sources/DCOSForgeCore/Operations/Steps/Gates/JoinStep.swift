@@ -16,8 +16,11 @@ struct JoinStep: Step {
   private static let pollCost = Duration.milliseconds(30)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    if !context.spec.dcos.version.drainsAgents, context.drains.records[agent.name] != nil {
-      return .unchanged("drained, so the Mesos agent may be stopped")
+    if context.drains.records[agent.name] != nil, try await context.drainRecord(of: agent) != nil {
+      guard context.spec.dcos.version.drainsAgents else {
+        return .unchanged("drained, so the Mesos agent may be stopped")
+      }
+      try await AgentMaintenance(agent: agent).replaceHoldByWindow(context)
     }
     var round = 0
     var watch = context.faultWatch

@@ -2,6 +2,7 @@ import ForgeClusterAccess
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
+import ForgePorts
 
 /// A step that reopens an agent that a run has drained. `drain --undo` reopens it whoever closed it.
 struct ReactivateStep: Step {
@@ -12,6 +13,15 @@ struct ReactivateStep: Step {
     if case .undoDrain = context.blueprint.request.action {
       try await context.machines.updateMetadata(of: [agent]) { (metadata) throws(ForgeError) in
         try metadata.endDrain()
+      }
+      let masters = context.spec.nodes(.master)
+      var running = masters.count { $0.existing != nil }
+      for master in masters
+      where try await context.machines.findVM(of: master.name)?.metadata.hasNeverJoined == false {
+        if try await context.machines.vm(of: master).record.state == .running { running += 1 }
+      }
+      guard running > masters.count / 2 else {
+        return .changed("most masters are off; \(dcosforge: "up") returns it to service")
       }
     } else if metadata?.has(.reactivation) == false || metadata?.drain != nil {
       return .unchanged("not drained by a run")

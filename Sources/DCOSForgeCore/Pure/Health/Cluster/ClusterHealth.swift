@@ -64,6 +64,7 @@ extension ClusterHealth {
     let neighbours = Self.neighbours(observations)
     let conflicts = Self.addressConflicts(observations, neighbours, nodes: ordered)
     let addresses = nodes.map(\.address).sorted()
+    let drained = observations.values.count { $0.drain != nil }
     var health = ordered.map { node in
       var seen =
         observations[node.name]
@@ -73,6 +74,7 @@ extension ClusterHealth {
       seen.knownAddresses += neighbours[node.mac] ?? []
       seen.addressConflict = conflicts[node.name]
       seen.clusterAddresses = addresses
+      seen.drainedAgents = drained
       return NodeHealth(seen, of: node, version: version, clocks)
     }
     let plane = ControlPlane(masters: masters, observations: observations)

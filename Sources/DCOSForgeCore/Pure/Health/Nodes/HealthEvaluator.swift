@@ -12,6 +12,7 @@ struct HealthEvaluator {
   let units: NodeUnits
   /// The libvirt network whose dnsmasq serves the node, if any.
   let network: NetworkSpec?
+  var drainedAgents = 0
 
   func health(_ component: HealthComponent) -> ComponentHealth {
     guard reading.installation.state != "absent" else {
@@ -149,7 +150,7 @@ extension HealthEvaluator {
         .registryNotRecovered)
     }
     let inactive = metrics.inactiveAgents
-    guard inactive > 0 else { return .ok("leader, replicated log recovered") }
+    guard inactive > drainedAgents else { return .ok("leader, replicated log recovered") }
     let agents = inactive == 1 ? "1 agent is" : "\(inactive) agents are"
     return .warn(
       "leader; \(agents) inactive (deactivated or disconnected): "

@@ -171,7 +171,8 @@ package struct NodeHealth: Hashable, Sendable {
         waitsForQuorum.insert(.mesosMaster)
       }
       let evaluator = HealthEvaluator(
-        reading: reading, node: node, version: version, units: units, network: seen.network)
+        reading: reading, node: node, version: version, units: units, network: seen.network,
+        drainedAgents: seen.drainedAgents)
       self.components =
         components.filter { $0 <= .clock }.map(host.health)
         + components.filter { $0 > .clock }.map {

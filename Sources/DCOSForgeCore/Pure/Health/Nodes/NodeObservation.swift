@@ -47,6 +47,8 @@ package struct NodeObservation: Sendable {
   package var hypervisor = ""
   package var isLinkDown = false
   package var drain: DrainRecord?
+  /// The number of agents in the cluster that `drain` keeps out of service.
+  var drainedAgents = 0
   package var hostFault: HostFault?
   /// The libvirt network that dcosforge created for the node, or nil if it uses the host's bridge.
   package var network: NetworkSpec?

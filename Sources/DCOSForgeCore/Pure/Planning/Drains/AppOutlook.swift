@@ -43,7 +43,7 @@ package struct AppOutlook: Hashable, Sendable {
     let until = "until \(agents.nodeSet) \(agents.count == 1 ? "is" : "are") back"
     let effect = floor == 0 ? "be down" : "have only \(floor) of its \(instances) replicas"
     if instances <= 1, fixed.isEmpty {
-      gap = "will be down while its only replica moves"
+      gap = "will be down until Marathon starts its only replica again"
     } else if !fixed.isEmpty, instances <= 1 || instances - lost < app.minimum {
       let cause = app.isResident ? "its volumes cannot move" : "no other agent can take its tasks"
       let isErased = app.isResident && fixed.contains(where: \.erasesVolumes)

@@ -150,6 +150,15 @@ package struct DrainLedger: Sendable {
         unannounced[agent.address, default: []].append("\(app.id), which the plan lacks, \(gap)")
       }
     }
+    // Killing a replica that is about to be ready would make the app look short from the start,
+    // and so cost it the promise to stay up.
+    if toll.lastKill < 0, toll.stranded == 0,
+      outlooks[app.id].map({ (1...max(1, app.minimum)).contains($0.ready) }) == true,
+      app.instances > 1, !agent.isLast,
+      own.contains(where: { isStarting($0, of: app, at: now) && isRecent($0, at: now) })
+    {
+      return verdict.waits.append(wait(for: app, isStarting: true, away: nil, at: now))
+    }
     let isImmobile = app.isResident || agent.isLast
     for replica in own.filter({ $0.condition != .ready }) + own.filter({ $0.condition == .ready }) {
       if givenUp[replica.launch] == nil {
@@ -272,6 +281,10 @@ package struct DrainLedger: Sendable {
     -> Bool
   {
     [.pending, .ready].contains(replica.condition) && !isSettled(replica, of: app, at: now)
+  }
+
+  private func isRecent(_ replica: MarathonApp.Replica, at now: Int64) -> Bool {
+    now - (sightings[replica.launch]?.first ?? now) < Self.patience.some
   }
 
   private func isLaunching(_ app: MarathonApp) -> Bool { app.queued > 0 && app.waitReason == nil }

@@ -85,7 +85,7 @@ struct PowerPlanner {
     warnings += resting.compactMap { $0.drain?.warning(leavingOff: $0.node.name) }
     if !patched.isEmpty {
       warnings.append(
-        "skipping \(patched.nodeSet): an unfinished run of this command has done them")
+        "skipping \(patched.nodeSet): already done by an unfinished run of this command")
     }
     if request.patch.run != nil {
       let reason = "until then, a repeated run skips the nodes that are done"
@@ -116,14 +116,20 @@ struct PowerPlanner {
       if agent.transition != .keep { drain.losses = [] }
       return drain
     }
-    let refusals = selected.filter { missingVMReason($0) != nil }.compactMap(startRefusal)
+    var refusals = selected.filter { missingVMReason($0) != nil }.compactMap(startRefusal)
+    if selected.contains(where: { $0.transition == .keep }), !inventory.hasRunningQuorum() {
+      refusals.append(
+        ForgeError(
+          .refused, "only Mesos can close an agent, and most masters are off", on: spec.name,
+          next: [.run("start", to: "start them first")], disposition: .final))
+    }
     return powerPlan(steps, of: names, refusals: refusals)
   }
 
   func undoDrainPlan(of agents: [NodeName]) -> Plan {
     let names = Set(agents)
     let selected = vms.filter { names.contains($0.node.name) }
-    let stopped = selected.filter { $0.transition != .keep }
+    let stopped = inventory.hasRunningQuorum() ? selected.filter { $0.transition != .keep } : []
     let steps =
       infrastructureSteps(stopped)
       + stopped.flatMap(starts.steps).filter { $0.id.kind != .reactivate }
@@ -135,7 +141,8 @@ struct PowerPlanner {
     }
     return powerPlan(
       steps + returns, of: names,
-      refusals: stopped.compactMap(startRefusal) + hostChecks.refusals(starting: stopped))
+      refusals: stopped.compactMap(startRefusal) + hostChecks.refusals(starting: stopped)
+    )
   }
 
   private func isResting(_ nodeState: NodeState) -> Bool {

@@ -81,7 +81,7 @@ struct StartPlanner {
     }
     if nodeState.vm?.metadata.awaitsReactivation == true, nodeState.facts?.dcos.isFinished != false
     {
-      steps.append(step(.reactivate(node.name), reason: "drained by an interrupted run"))
+      steps.append(step(.reactivate(node.name), reason: "drained by an earlier run"))
     }
     return steps
   }

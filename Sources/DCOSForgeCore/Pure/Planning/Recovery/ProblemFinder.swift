@@ -139,7 +139,7 @@ struct ProblemFinder {
       }
       if nodeState.facts?.dcos.isFinished == true, nodeState.vm?.metadata.awaitsReactivation == true
       {
-        return [Problem(.unhealthy, on: node.name, seen: "drained by an interrupted run", .make)]
+        return [Problem(.unhealthy, on: node.name, seen: "drained by an earlier run", .make)]
       }
       if nodeState.facts != nil, let reason = settings.keysReason(nodeState) {
         return [Problem(.machineChanged, on: node.name, seen: reason, .make)]

@@ -9,6 +9,8 @@ extension SimulatedWorld {
     var domain: Domain
     /// The guest's state at the time of the snapshot, or nil if the VM had never booted.
     var machine: SimulatedNode?
+    /// The closed agents, which Mesos's registry has on the masters' disks.
+    var registry: (drained: Set<IPv4Address>, deactivated: Set<IPv4Address>, windows: String)
   }
 
   mutating func shutDownDomain(uuid: String, at time: Int64) throws(ForgeError) {
@@ -37,7 +39,8 @@ extension SimulatedWorld {
           domain: uuid, name: name, made: made, disks: diskPaths(of: domain),
           metadata: domain.record.metadata),
         domain: domain,
-        machine: domain.disk.flatMap { machines[$0] }))
+        machine: domain.disk.flatMap { machines[$0] },
+        registry: (ensemble.drained, ensemble.deactivated, ensemble.windows)))
     change(.hypervisor(verb: "create-snapshot", object: "\(domain.record.name) \(name)"))
   }
 
@@ -56,6 +59,9 @@ extension SimulatedWorld {
       // would become valid again.
       machine.boots = max(machine.boots, machines[disk]?.boots ?? 0)
       add(machine)
+      if machine.installedRole == .master {
+        (ensemble.drained, ensemble.deactivated, ensemble.windows) = snapshot.registry
+      }
     }
     change(.hypervisor(verb: "revert-domain", object: "\(domain.record.name) \(name)"))
   }
