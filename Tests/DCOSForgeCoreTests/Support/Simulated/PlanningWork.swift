@@ -31,10 +31,11 @@ func makePlanningBenchmark(_ count: Int, isInstalled: Bool, on hosts: Int) -> ()
 /// Returns a closure that reads Marathon's listing of ten tasks per agent, and plans and renders a
 /// restart of all agents. It returns the number of apps in the plan.
 func makeDrainPlanningBenchmark(agents count: Int) -> () throws -> Int {
-  var spec = Samples.cluster(masters: 3, agents: count, publicAgents: 0)
+  var spec = Samples.cluster(of: count + 6)
   spec.dcos.version = DCOSVersion(2, 2, 1)
   let wanted = Samples.wanted(spec)
   let agents = spec.nodes(.agent)
+
   let time = "2024-01-01T00:00:00.000Z"
   // One app has a replica on every agent, and the others have nine each.
   let apps = ([Array(0..<count)] + (0..<count).map { Array($0..<$0 + 9) }).enumerated().map {
