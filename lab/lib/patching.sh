@@ -27,7 +27,7 @@ start_web() {
 }
 
 # Starts the apps if they are missing, and waits until all their replicas serve.
-all_serve() {
+start_web_apps() {
   start_web spread 2 '"constraints": [["hostname", "UNIQUE"]],'
   start_web loose 2
   start_web single 1
@@ -55,7 +55,7 @@ poll() {
 # polled STATUS TEXT COMMAND...: like `expect`, and fails if an app was down without notice.
 polled() {
   local name down pids=()
-  all_serve
+  start_web_apps
   touch "$work/polling"
   for name in "${!ports[@]}"; do
     poll "$name" >"$work/$name.polls" &

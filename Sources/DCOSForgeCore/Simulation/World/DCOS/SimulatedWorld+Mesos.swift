@@ -182,7 +182,7 @@ extension SimulatedWorld {
     switch (call, agent) {
     case (.update(let body), _):
       guard let schedule = body.firstMatch(of: #/"schedule":(.*)\}\}$/#)?.1 else { break }
-      let machines = schedule.matches(of: #/"ip":"[^"]*"/#).map(\.0)
+      let machines = schedule.matches(of: #/"ip":"[0-9.]*"/#).map(\.0)
       guard Set(machines).count == machines.count else {
         return (400, "Machine appears more than once in the schedule")
       }
