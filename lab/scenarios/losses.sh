@@ -76,7 +76,8 @@ stage_missing-line() {
   edit_cluster_file '/names: "lxb00/d'
   expect 0 "repair --auto leaves the agent" dcosforge repair --auto
   [ "$(virsh -q domstate $domain)" = running ]
-  expect 0 "up retires it" dcosforge up
+  expect 8 "up asks, because the agent has a volume" dcosforge up
+  expect 0 "up retires it" dcosforge up --yes
   cat "$work/out"
   printed '^Losses:'
   printed '^Gone:'
