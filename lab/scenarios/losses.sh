@@ -86,7 +86,8 @@ stage_missing-line() {
   cat "$work/out"
   printed 'data disk /dcos/volume0.* second'
   echo "$line" >>"$own_file"
-  expect 0 "it returns" dcosforge up
+  # No scheduler has made the volume, so ZooKeeper lacks it and `up` asks.
+  expect 0 "it returns" dcosforge up --yes
   not_printed 'install-agent'
   expect 0 "Mesos has its persistent volume" until_true 60 has_volume
 }
