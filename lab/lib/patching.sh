@@ -65,7 +65,8 @@ polled() {
   rm "$work/polling"
   wait "${pids[@]}"
   for name in "${!ports[@]}"; do
-    down=$(grep -c down "$work/$name.polls") || true
+    [ -s "$work/$name.polls" ] || die "$name was never polled"
+    down=$(awk '/down/ { count++ } END { print count + 0 }' "$work/$name.polls")
     echo "    $name: $down of $(wc -l <"$work/$name.polls") polls failed"
     ((down == 0)) || printed "/$name (will|may) be down"
   done

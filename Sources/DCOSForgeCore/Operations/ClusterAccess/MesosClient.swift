@@ -216,7 +216,7 @@ package struct MesosClient: Sendable {
     try AgentStateReport(await query(.agentState, on: agent), on: agent)
   }
 
-  /// Returns the agent's state as a master gets it, or nil if the agent does not answer that master.
+  /// Returns the agent's state as a master gets it, or nil if the agent does not answer.
   package func liveState(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport? {
     try await throughAnyMaster { (master) async throws(ForgeError) in
       let result = try await run(.ask(.agentState, at: agent.address), on: master)

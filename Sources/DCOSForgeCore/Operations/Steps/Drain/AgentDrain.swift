@@ -11,7 +11,7 @@ import ForgeSupport
 /// replica once ``DrainLedger`` allows, and has Mesos end the rest.
 struct AgentDrain {
   let agent: NodeSpec
-  /// Whether a later run reopens the agent. A step that resumes from its own record does that itself.
+  /// Whether a later run reopens the agent. A step with a record of its own does that itself.
   var recordsDrain = true
   /// Whether the agent goes down right away, so that one without tasks need not be closed.
   var isBrief = false
@@ -147,7 +147,8 @@ struct AgentDrain {
         ? "Mesos does not empty an agent that has a maintenance window"
         : "DC/OS before 2.0 cannot empty an agent"
       warnings.append(
-        "\(cause), so these tasks run on \(agent.name) until it is shut down: \(left.sorted().map(\.excerpt).brief)"
+        "\(cause), so these tasks run on \(agent.name) until it is shut down: "
+          + left.sorted().map(\.excerpt).brief
       )
     }
     return (
@@ -155,7 +156,7 @@ struct AgentDrain {
     )
   }
 
-  /// Returns the agent's own state, or nil if it is dead. Mesos would list it for five more minutes.
+  /// Returns the agent's own state, or nil if it is dead. Mesos lists it for five more minutes.
   private func liveState(_ context: StepContext) async throws(ForgeError) -> AgentStateReport? {
     if agent.existing == nil, try await context.machines.vm(of: agent).record.state != .running {
       return nil
@@ -165,8 +166,8 @@ struct AgentDrain {
     return context.hasKey(for: agent) ? try? await context.mesos.state(of: agent) : nil
   }
 
-  /// Waits briefly for an agent on which the plan saw replicas serve, because they outlive a restart
-  /// of the Mesos agent.
+  /// Waits briefly for an agent on which the plan saw replicas serve, because they outlive a
+  /// restart of the Mesos agent.
   private func firstState(_ departure: Departure, _ context: StepContext) async throws(ForgeError)
     -> AgentStateReport?
   {

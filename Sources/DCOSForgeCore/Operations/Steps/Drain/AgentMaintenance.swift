@@ -38,7 +38,7 @@ struct AgentMaintenance {
   }
 
   /// Kills all tasks that are left, which Mesos cannot cancel. It refuses that for an agent in any
-  /// maintenance window (`drainAgent` in `http.cpp`), so false is returned for an operator's window.
+  /// maintenance window (`drainAgent` in `http.cpp`), so an operator's window gives false.
   func drain(_ entry: AgentsReport.Agent, _ context: StepContext) async throws(ForgeError) -> Bool {
     let hostname = entry.customHostname ?? entry.hostname
     let schedule = try await context.updateMaintenanceWindow { $0.closed[agent.address] = nil }

@@ -14,7 +14,7 @@ struct AgentTransition {
   let failure: String
   /// The advice to append to the error if the transition fails.
   var alternative = ""
-  /// Whether a deactivation is recorded in the VM's metadata, so that a later run reactivates the agent.
+  /// Whether a deactivation is recorded in the VM's metadata, so that a later run reverses it.
   var recordsDrain = false
   /// Whether the agent's VM is running. A new leader also awaits an agent that is off, for ten
   /// minutes, but waiting with it would be in vain.
