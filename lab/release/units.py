@@ -11,6 +11,15 @@ TELEGRAF = "socket:/run/dcos/telegraf/dcos_statsd.sock"
 BOOTSTRAP, BOOTSTRAP_ZNODE = ["quorum"], ["quorum", "session"]
 
 
+# RestartSec where it is not 5, in every release that restarts the unit. Source: dcos/dcos, the
+# unit's file in packages/NAME/extra, or packages/NAME/build for Cosmos, Marathon and Metronome.
+RESTART_SECONDS = {
+    "dcos-etcd": 10, "dcos-cosmos": 15, "dcos-marathon": 15, "dcos-mesos-master": 15,
+    "dcos-metronome": 15, "dcos-net-watchdog": 15, "dcos-rexray": 15, "dcos-bouncer": 20,
+    "dcos-docker-gc": 20, "dcos-signal": 20, "dcos-bouncer-migrate-users": 30,
+}
+
+
 def needing(what: str, command: str) -> str:
     """A command that ends with an error of its own, and not before its start, without `what`."""
     return f"{BIN}/await {what} -- {command}"
@@ -88,20 +97,22 @@ def oneshot_behaviour(name: str, version: tuple[int, int, int]) -> list[str]:
     restarted_before = {"dcos-signal": release.NEVER, "dcos-bouncer-migrate-users": release.NEVER,
                         "dcos-docker-gc": (2, 1), "dcos-cockroachdb-config-change": (2, 2)}
     if version[:2] < restarted_before.get(name, release.FIRST):
-        return ["Restart=on-failure", "RestartSec=5"]
+        return ["Restart=on-failure"]
     is_oneshot = name in ("dcos-gen-resolvconf", "dcos-diagnostics-mesos-state",
                           "dcos-cockroachdb-config-change")
     return ["Type=oneshot"] if is_oneshot else []
 
 
-def schedule(name: str, version: tuple[int, int, int]) -> list[str]:
+def schedule(name: str, version: tuple[int, int, int], real_timing: bool) -> list[str]:
     """The [Timer] section."""
     config_change = ["OnBootSec=5sec"] if version < (2, 1, 2) else []
     config_change += ["OnStartupSec=5min"] if version < (2, 2, 0) else []
     frequent_signal = release.since(version, b1_11=13, b1_12=5, b1_13=6)
     logrotate = ["OnBootSec=2min", "OnUnitActiveSec=2min"]
+    # dcos/dcos, packages/dcos-net/extra/dcos-gen-resolvconf.timer, keeps the default of a minute.
+    accuracy = [] if real_timing else ["AccuracySec=5"]
     return {
-        "dcos-gen-resolvconf": ["OnBootSec=5sec", "OnUnitActiveSec=1min", "AccuracySec=5"],
+        "dcos-gen-resolvconf": ["OnBootSec=5sec", "OnUnitActiveSec=1min", *accuracy],
         "dcos-checks-poststart": ["OnCalendar=minutely", "AccuracySec=10"],
         "dcos-signal": ["OnCalendar=*:0/5" if frequent_signal else "OnCalendar=hourly"],
         "dcos-logrotate-master": logrotate,
@@ -164,12 +175,26 @@ ETCD_SETTINGS = ["Type=notify", "PermissionsStartOnly=True", "User=dcos_etcd", "
                  "WorkingDirectory=/var/lib/dcos/etcd/"]
 
 
-def unit_text(unit, version):
+def real_steps(name, version):
+    """The steps around a start that only the realistic release has."""
+    # dcos/dcos, packages/bootstrap/extra/dcos_internal_utils/cli.py. These get at /cluster-id
+    # without DNS; all other units that use it come later anyway.
+    if name in ("dcos-metrics-master", "dcos-calico-felix") or (
+            name == "dcos-net" and release.since(version, b1_11=9, b1_12=2)):
+        return [f"ExecStartPre={BIN}/bootstrap {name}"]
+    # dcos/dcos, packages/exhibitor/extra/dcos-exhibitor.service
+    if name == "dcos-exhibitor" and version >= (2, 2):
+        loop = f"while ! {BIN}/await port:2181; do sleep 5; done"
+        return [f"ExecStartPost=-/usr/bin/timeout 60 /bin/sh -c '{loop}'"]
+    return []
+
+
+def unit_text(unit, version, real_timing=False):
     """The content of a unit file."""
     name, _, kind = unit.rpartition(".")
     if kind == "timer":
         lines = ["[Unit]", f"Description={name} timer (stand-in)", "[Timer]",
-                 *schedule(name, version)]
+                 *schedule(name, version, real_timing)]
         return "\n".join(lines) + "\n"
     if kind == "socket":
         # No service accepts what arrives here. Left pending, it would undo every stop.
@@ -181,7 +206,9 @@ def unit_text(unit, version):
         behaviour = oneshot_behaviour(name, version)
     else:
         description, waits, command = services(version).get(name, (name, [], IDLE))
-        behaviour = ["Restart=always", "RestartSec=5"]
+        behaviour = ["Restart=always"]
+    if any(line.startswith("Restart=") for line in behaviour):
+        behaviour.append(f"RestartSec={RESTART_SECONDS.get(name, 5) if real_timing else 5}")
     if name in KILL_SIGNALS:
         behaviour.append(f"KillSignal={KILL_SIGNALS[name]}")
     if name != "dcos-telegraf" and f"{name}.socket" in dict(release.units(version)):
@@ -194,6 +221,8 @@ def unit_text(unit, version):
     if name == "dcos-etcd":
         behaviour += ETCD_SETTINGS
         before.append(f"ExecStartPre={STANDIN} etcd-discovery")
+    if real_timing:
+        before += real_steps(name, version)
     lines = ["[Unit]", f"Description={description} (stand-in)", "StartLimitIntervalSec=0",
              *relations(name, version), "[Service]",
              *behaviour, "EnvironmentFile=/opt/mesosphere/environment",
@@ -201,11 +230,11 @@ def unit_text(unit, version):
     return "\n".join(lines) + "\n"
 
 
-def files(version):
+def files(version, real_timing):
     """{path in the package: text} of every unit: folders by role, as pkgpanda reads them."""
     found = {}
     for unit, roles in release.units(version):
         folders = ["dcos.target.wants"] if roles == release.ALL else [
             f"dcos.target.wants_{role}" for role in roles]
-        found |= {f"{folder}/{unit}": unit_text(unit, version) for folder in folders}
+        found |= {f"{folder}/{unit}": unit_text(unit, version, real_timing) for folder in folders}
     return found

@@ -2,7 +2,15 @@
 
 from . import iam, node, web, zookeeper
 
-UNITS = ("dcos-adminrouter", "dcos-oauth", "dcos-signal")
+# dcos/dcos, packages/bootstrap/extra/dcos_internal_utils/cli.py
+UNITS = (
+    "dcos-adminrouter",
+    "dcos-calico-felix",
+    "dcos-metrics-master",
+    "dcos-net",
+    "dcos-oauth",
+    "dcos-signal",
+)
 
 
 def agree(path: str) -> str:
@@ -13,10 +21,20 @@ def agree(path: str) -> str:
     return str(session.get(path).decode())
 
 
+def read_cluster_id() -> str:
+    """An agent does not make it up."""
+    value = zookeeper.Session(node.settings()["masters"]).get("/cluster-id")
+    if value is None:
+        node.fail("kazoo.exceptions.NoNodeError")
+    return str(value.decode())
+
+
 def main(unit: str = "") -> None:
     if unit not in UNITS:
         node.fail(f"usage: bootstrap {'|'.join(UNITS)}")
     if node.role() != "master":
+        if unit == "dcos-net":
+            node.write(iam.CLUSTER_ID, read_cluster_id())
         return
     if unit == "dcos-oauth":
         node.write(iam.OAUTH_SECRET, agree("/dcos/auth-token-secret"))

@@ -7,12 +7,18 @@ import subprocess
 import sys
 
 ROLES = ("master", "slave", "slave_public")
+REAL_TIMING = "/opt/mesosphere/active/components/real-timing"  # written by `build --realistic`
 
 
 def settings():
     """The cluster's settings, from the dcos-config package."""
     with open("/opt/mesosphere/etc/standin.json", encoding="ascii") as file:
         return json.load(file)
+
+
+def has_real_timing():
+    """Whether this release waits as long as DC/OS does."""
+    return os.path.exists(REAL_TIMING)
 
 
 def version_file():

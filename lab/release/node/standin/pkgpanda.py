@@ -279,7 +279,8 @@ def setup(block):
         for package in packages:
             fetch(repository, package)
         node.write(f"{UNITS}/dcos.target", TARGET)
-        activate(packages, block)
+        # DC/OS ignores --no-block-systemd here (dcos/dcos, `setup` in pkgpanda/actions.py).
+        activate(packages, block or node.has_real_timing())
         os.remove(f"{HOME}/bootstrap")
         node.log("DC/OS (stand-in) is set up")
     elif os.path.exists(PROGRESS):

@@ -13,8 +13,9 @@ import sys
 import threading
 import time
 
+from . import node
+
 PORT = 2181
-SESSION_SECONDS = 30  # emulated servers need that long when everything starts at once
 FIRST_SECONDS = 120  # for the first connection
 CONNECT_SECONDS, RETRY_SECONDS = 5, 1
 
@@ -23,6 +24,12 @@ CREATE, GET, SET, CHILDREN, PING, CLOSE = 1, 4, 5, 8, 11, -11
 EPHEMERAL, SEQUENCE = 1, 2
 NO_NODE, NODE_EXISTS = -101, -110
 EVENT, PONG = -1, -2  # in the place of a request's number
+
+
+def session_seconds():
+    """Marathon's zk_session_timeout is 10 s, which DC/OS keeps. Emulated servers need 30 s when
+    everything starts at once."""
+    return 10 if node.has_real_timing() else 30
 
 
 def four_letters(host, word, timeout=3):
@@ -77,6 +84,7 @@ class Session:
         turn = os.getpid() % len(masters)  # not everybody at the same server
         self._hosts = masters[turn:] + masters[:turn]
         self._seat = seat
+        self._seconds = session_seconds()
         self._identity = NEW
         self._heard = time.monotonic()
         self._given_up = self._heard + FIRST_SECONDS  # unless a server has taken us by then
@@ -93,14 +101,14 @@ class Session:
             for host in self._hosts:
                 try:
                     with socket.create_connection((host, PORT), CONNECT_SECONDS) as connection:
-                        connection.settimeout(SESSION_SECONDS)
+                        connection.settimeout(self._seconds)
                         self._attach(connection)
                         while True:
                             self._read(connection)
                 except (OSError, struct.error) as error:
                     reason = f"{host}: {error}"
                 if self._connection:
-                    self._connection, self._given_up = None, time.monotonic() + SESSION_SECONDS
+                    self._connection, self._given_up = None, time.monotonic() + self._seconds
                 if time.monotonic() > self._given_up:
                     self._lose(reason)
             time.sleep(RETRY_SECONDS)
@@ -114,7 +122,7 @@ class Session:
 
     def _attach(self, connection):
         """Goes on with the session on a new connection, with everything that was not answered."""
-        hello = struct.pack(">iqi", 0, 0, SESSION_SECONDS * 1000) + self._identity + b"\0"
+        hello = struct.pack(">iqi", 0, 0, self._seconds * 1000) + self._identity + b"\0"
         connection.sendall(field(hello))
         answer = receive_frame(connection)
         again = self._identity != NEW
@@ -135,8 +143,8 @@ class Session:
 
     def _read(self, connection):
         """Takes one answer or event; keeps the session alive while there is none."""
-        if not select.select([connection], [], [], SESSION_SECONDS / 3)[0]:
-            if time.monotonic() - self._heard > SESSION_SECONDS * 2 / 3:
+        if not select.select([connection], [], [], self._seconds / 3)[0]:
+            if time.monotonic() - self._heard > self._seconds * 2 / 3:
                 raise OSError("silent")
             with self._changed:
                 connection.sendall(field(struct.pack(">ii", PONG, PING)))
