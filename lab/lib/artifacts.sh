@@ -41,13 +41,10 @@ release_folder() {
     "$(hash_files "$LAB_SOURCE/release")"
 }
 
-# Prints the path of the lab's cluster file, or of an edited copy. The realistic release gets
-# Exhibitor's real timing. The large cluster may overcommit memory, because native nodes use only a
-# part of theirs.
+# Prints the path of the lab's cluster file, or of an edited copy. The large cluster may overcommit
+# memory, because native nodes use only a part of theirs.
 release_cluster_file() {
   local file=$LAB_SOURCE/dcosforge.yaml copy=$LAB_STATE/edited.yaml partial edits=()
-  [ "$(release_variant)" != realistic ] ||
-    edits+=(-e '/^ *kernel_arguments:/s/"$/ standin.real-timing"/')
   [ "${DCOSFORGE_LAB_SIZE:-}" != large ] || edits+=(-e '/^hypervisor:/a\  allow_overcommit: true')
   ! is_open || edits+=(-e '/^network:/a\  allow: [10.1.1.1]')
   if ((${#edits[@]})); then

@@ -138,6 +138,8 @@ def write_config_package(serve, parameters, values, version, digest):
     if version[:2] >= (1, 12):
         files["bin/detect_ip6"] = (script(values, "ip6_detect"), 0o755)
     files |= {f"etc/{name}": ("", 0o644) for name in switches(values, version)}
+    if password := values.get("exhibitor_admin_password"):  # dcos/dcos, gen/dcos-config.yaml
+        files["etc/exhibitor_realm"] = (f"admin: {password},admin\n", 0o644)
     if values["master_discovery"] == "static":
         files["etc/master_list"] = (values["master_list"] + "\n", 0o644)
     files |= {f"etc/{name}": (text, 0o644)

@@ -89,6 +89,11 @@ class Genconf(unittest.TestCase):
         )
         self.assertEqual(json.loads(files["etc/master_list"][0]), world.MASTERS)
 
+    def test_exhibitor_gets_its_password(self):
+        files = self.config_package(world.CONFIG + "exhibitor_admin_password: s3cret\n", "1.11.13")
+        self.assertEqual(files["etc/exhibitor_realm"][0], "admin: s3cret,admin\n")
+        self.assertNotIn("etc/exhibitor_realm", self.config_package(world.CONFIG, "1.11.13"))
+
     def test_detect_scripts(self):
         files = self.config_package(world.CONFIG, "1.11.13")
         self.assertEqual(files["bin/detect_ip_public"], (world.IP_DETECT, 0o755))

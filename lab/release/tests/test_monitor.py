@@ -32,3 +32,6 @@ class Monitor(unittest.TestCase):
 
     def test_without_a_quorum_it_is_restarted_every_minute(self) -> None:
         self.assertEqual(starts(3, "down", *["not serving"] * 5), [30, 120, 180])
+
+    def test_a_single_master_is_restarted_after_forty_seconds(self) -> None:
+        self.assertEqual(starts(1, "down", *["not serving"] * 25), [2, 46])

@@ -1,5 +1,6 @@
 """dcos-exhibitor: keeps a real ZooKeeper running and reports the ensemble's state on port 8181."""
 
+import binascii
 import glob
 import os
 import subprocess
@@ -15,6 +16,8 @@ SERVING_POLL_SECONDS = 8
 CONNECT_SECONDS, READ_SECONDS = 10, 3  # for a peer: Exhibitor's RemoteConnectionConfiguration
 RESTART_SECONDS = 5
 HOME = "/var/lib/dcos/exhibitor"
+REALM = "/opt/mesosphere/etc/exhibitor_realm"
+STATUS = "/exhibitor/v1/cluster/status"
 LATENT, DOWN, NOT_SERVING, SERVING = range(4)
 WORDS = {LATENT: "latent", DOWN: "down", NOT_SERVING: "not serving", SERVING: "serving"}
 # The lab's guest image has a launcher with an archive of loaded classes, which halves the start.
@@ -73,19 +76,53 @@ def zookeeper_command():
             "-cp", jars, "org.apache.zookeeper.server.quorum.QuorumPeerMain", configuration]
 
 
-def start_zookeeper() -> subprocess.Popen[bytes]:
-    process = subprocess.Popen(zookeeper_command())
-    node.write(f"{HOME}/zk.pid", f"{process.pid}\n")
-    node.log(f"ZooKeeper started, process {process.pid}")
-    return process
+class Server:
+    """ZooKeeper's process (dcos/exhibitor, StandardProcessOperations.java)."""
+
+    def __init__(self):
+        self.process = None
+        self._turn = threading.RLock()  # Exhibitor queues its starts and kills
+
+    def start(self):
+        """Leaves a running server alone, as zkServer.sh does."""
+        with self._turn:
+            if self.process is None or self.process.poll() is not None:
+                self.process = subprocess.Popen(zookeeper_command())
+                node.write(f"{HOME}/zk.pid", f"{self.process.pid}\n")
+                node.log(f"ZooKeeper started, process {self.process.pid}")
+            return self.process
+
+    def kill(self):
+        with self._turn:
+            if self.process and self.process.poll() is None:
+                node.log(f"Killing ZooKeeper, process {self.process.pid}")
+                self.process.kill()
+                self.process.wait()
+
+    def restart(self):
+        with self._turn:
+            self.kill()
+            self.start()
+
+    def keep(self):
+        """Starts ZooKeeper again whenever it ends."""
+        while True:
+            code = self.start().wait()
+            node.log(f"ZooKeeper ended with {code}, starting it again in {RESTART_SECONDS} s")
+            time.sleep(RESTART_SECONDS)
 
 
-def keep_zookeeper():
-    """Starts ZooKeeper again whenever it ends, as Exhibitor does."""
-    while True:
-        code = start_zookeeper().wait()
-        node.log(f"ZooKeeper ended with {code}, starting it again in {RESTART_SECONDS} s")
-        time.sleep(RESTART_SECONDS)
+def login():
+    """The header that all requests but STATUS need, if there is a password.
+
+    Source: dcos/dcos, exhibitor_web.xml and exhibitor_realm in gen/dcos-config.yaml."""
+    try:
+        with open(REALM, "rb") as file:
+            user, _, rest = file.read().partition(b": ")
+    except FileNotFoundError:
+        return {}
+    secret = binascii.b2a_base64(user + b":" + rest.rpartition(b",")[0], newline=False)
+    return {"authorization": f"Basic {secret.decode()}"}
 
 
 def ask(host, timeout=3):
@@ -98,10 +135,13 @@ def ask(host, timeout=3):
 
 
 class Ensemble:
-    """The last known state of the local server; the others' Exhibitors are asked each time."""
+    """The last known state of the local server; the others' Exhibitors are asked each time.
 
-    def __init__(self, masters, address):
-        self.masters, self.address = masters, address
+    The requests are those of ClusterResource.java in dcos/exhibitor."""
+
+    def __init__(self, masters, address, server):
+        self.masters, self.address, self.server = masters, address, server
+        self.login = login()
         self.own = LATENT, False
 
     def look(self, timeout: float = 3) -> str:
@@ -125,7 +165,7 @@ class Ensemble:
         def ask_peer(host):
             try:
                 found = web.request(host, PORT, "/exhibitor/v1/cluster/state", timeout=READ_SECONDS,
-                                    connect_timeout=CONNECT_SECONDS).json()["response"]
+                                    connect_timeout=CONNECT_SECONDS, headers=self.login).json()
                 states[host] = found["state"], found["isLeader"]
             except (OSError, ValueError):
                 pass  # down
@@ -142,22 +182,32 @@ class Ensemble:
 
     def state(self, _):
         code, leader = self.own
-        return web.json_answer({"response": {
+        return web.json_answer({
             "switches": {"restarts": True, "cleanup": True, "backups": False},
-            "state": code, "description": WORDS[code], "isLeader": leader}})
+            "state": code, "description": WORDS[code], "isLeader": leader})
+
+    def start(self, _):
+        """Neither the state nor the time of the next poll changes (StartInstance.java)."""
+        self.server.start()
+        return web.json_answer({"message": "OK", "succeeded": True})
 
     def list(self, _):
         return web.json_answer({"servers": self.masters, "port": zookeeper.PORT})
 
     def handle(self, request):
-        base, _, word = request.path.partition("?")[0].rpartition("/4ltr/")
+        path = request.path.partition("?")[0]
+        if path != STATUS and not self.login.items() <= request.headers.items():
+            return web.Message(401, "Unauthorized\n",
+                               headers={"www-authenticate": 'basic realm="DCOS"'})
+        base, _, word = path.rpartition("/4ltr/")
         if base == "/exhibitor/v1/cluster":
             try:
                 return web.json_answer(zookeeper.four_letters(self.address, word[:4]))
             except OSError as error:
                 return web.json_answer(str(error))
         return web.by_path({
-            "/exhibitor/v1/cluster/status": self.status,
+            STATUS: self.status,
+            "/exhibitor/v1/cluster/start": self.start,
             "/exhibitor/v1/cluster/state": self.state,
             "/exhibitor/v1/cluster/list": self.list,
             "/exhibitor/v1/ui/index.html": lambda _: web.Message(200, PAGE, "text/html"),
@@ -170,10 +220,11 @@ def main():
     if address not in settings["masters"]:
         node.fail(f"{address} is not in the configured list of masters {settings['masters']}")
     write_zookeeper_files(settings["masters"], address)
-    ensemble = Ensemble(settings["masters"], address)
+    server = Server()
+    ensemble = Ensemble(settings["masters"], address, server)
     web.serve(ensemble.handle, PORT)
     if monitor.is_enabled():
         monitor.run(len(ensemble.masters), lambda: ensemble.look(monitor.ANSWER_SECONDS),
-                    start_zookeeper)
+                    server.restart)
     ensemble.watch()
-    keep_zookeeper()
+    server.keep()

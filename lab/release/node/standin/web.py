@@ -161,13 +161,14 @@ def ask(connection, path, method, body, headers):
     return Message(int(status), answer, headers=headers), stream
 
 
-def request(host, port, path, method="GET", value=None, timeout=3, connect_timeout=None):
+def request(host, port, path, method="GET", value=None, timeout=3, connect_timeout=None,
+            headers=None):
     """The answer of a server as a Message; OSError when it cannot be reached or does not answer."""
     body = b"" if value is None else json.dumps(value).encode()
     with socket.create_connection((host, port), connect_timeout or timeout) as connection:
         connection.settimeout(timeout)
-        return ask(connection, path, method, body, {"host": f"{host}:{port}",
-                                                    "content-type": "application/json"})[0]
+        fields = {"host": f"{host}:{port}", "content-type": "application/json"}
+        return ask(connection, path, method, body, fields | (headers or {}))[0]
 
 
 def relay(upstream, events, client):
