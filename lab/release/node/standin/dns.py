@@ -36,17 +36,23 @@ def reply(query, addresses=(), code=0):
     return head + query[12:end] + body
 
 
+def exchange(query, server, timeout=TIMEOUT_SECONDS, sees_refusal=True):
+    """One server's answer, or OSError. Only a connected socket learns that a port is closed."""
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as channel:
+        channel.settimeout(timeout)
+        if sees_refusal:
+            channel.connect(server)
+        channel.sendto(query, server)
+        return channel.recv(65536)
+
+
 def forward(query, servers):
     """The first answer of these (address, port) pairs, or a server failure."""
     for server in servers:
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as channel:
-            channel.settimeout(TIMEOUT_SECONDS)
-            try:
-                channel.connect(server)
-                channel.send(query)
-                return channel.recv(65536)
-            except OSError:
-                continue
+        try:
+            return exchange(query, server)
+        except OSError:
+            continue
     return reply(query, code=SERVER_FAILURE)
 
 
