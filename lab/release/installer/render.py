@@ -115,6 +115,13 @@ def switches(values: dict[str, str], version: tuple[int, int, int]) -> list[str]
     return [name for name, is_on in table.items() if is_on]
 
 
+def exhibitor_environment(values: dict[str, str]) -> str:
+    """etc/exhibitor, with the names of dcos/dcos, gen/dcos-config.yaml."""
+    backend = values["exhibitor_storage_backend"]
+    name = {"zookeeper": "ZK", "shared_filesystem": "SHARED_FS"}.get(backend, backend.upper())
+    return f"EXHIBITOR_BACKEND={name}\n"
+
+
 def write_config_package(serve, parameters, values, version, digest):
     """dcos-config: the parameters, detect_ip and what the programs of a node read."""
     name = f"dcos-config--setup_{digest}"
@@ -128,6 +135,7 @@ def write_config_package(serve, parameters, values, version, digest):
         "bin/detect_ip_public": (script(values, "ip_detect_public"), 0o755),
         "etc/standin.json": (as_json(settings), 0o644),
         "etc/gate.env": (gate_environment(settings), 0o644),
+        "etc/exhibitor": (exhibitor_environment(values), 0o644),
         "etc/expanded.config.json": (as_json(public), 0o644),
         "etc/expanded.config.full.json": (as_json(values), 0o600),
         "etc/user.config.full.yaml": (user_config(parameters), 0o600),
