@@ -129,10 +129,9 @@ struct DCOSForge: AsyncParsableCommand {
         }
       options.isRoot = geteuid() == 0
       options.packageManager = Workstation.packageManager()
+      let warn = LocalFile.Receiver { Console.standard.printNote("warning: \($0)") }
       return await AdvisedOptions.$current.withValue(options) {
-        await LocalFile.$warn.withValue({ Console.standard.printNote("warning: \($0)") }) {
-          await run(command)
-        }
+        await LocalFile.$warn.withValue(warn) { await run(command) }
       }
     } catch {
       guard exitCode(for: error) == .validationFailure else { return report(error) }

@@ -10,7 +10,8 @@ import Testing
 @Suite struct LocalFileTests {
   private func warnings(_ body: () throws -> Void) rethrows -> [String] {
     let all = Locked<[String]>([])
-    try LocalFile.$warn.withValue({ text in all.withLock { $0.append(text) } }, operation: body)
+    let warn = LocalFile.Receiver { text in all.withLock { $0.append(text) } }
+    try LocalFile.$warn.withValue(warn, operation: body)
     return all.withLock { $0 }
   }
 

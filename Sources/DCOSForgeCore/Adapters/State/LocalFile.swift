@@ -5,8 +5,17 @@ internal import SystemPackage
 /// What a file system really does with a file that dcosforge writes. A share may keep no modes, and
 /// may not flush on request. Neither is a reason to lose the file, so both are warnings.
 package enum LocalFile {
+  /// A function in a struct, because Swift 6.3 with `-O` crashes on binding a task-local function.
+  package struct Receiver: Sendable {
+    private let receive: @Sendable (String) -> Void
+
+    package init(_ receive: @escaping @Sendable (String) -> Void) { self.receive = receive }
+
+    func callAsFunction(_ warning: String) { receive(warning) }
+  }
+
   /// The receiver of those warnings.
-  @TaskLocal package static var warn: @Sendable (String) -> Void = { _ in }
+  @TaskLocal package static var warn = Receiver { _ in }
 
   /// The errors of a file system that cannot flush, or of a directory that may not be read.
   private static let unsupported: [Errno] = [
