@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # The shell part of up.py; runs inside the lab.
-# Usage: up.sh keys|install|wipe|remove   the manual steps; `install` and `wipe` are timed
-#        up.sh check                      the same health checks, on dcosforge's cluster
-#        up.sh paths                      the installer and cluster file of DCOSFORGE_LAB_RELEASE
+# Usage: up.sh install|wipe|start|restart   the manual steps that are timed
+#        up.sh keys|stop|remove             those that are not; no `wipe` can follow a `stop`
+#        up.sh check                        the same health checks, on dcosforge's cluster
+#        up.sh paths                        the installer and cluster file of DCOSFORGE_LAB_RELEASE
 set -Eeuo pipefail
 shopt -s inherit_errexit
 LAB_SOURCE=$(dirname "$(readlink -f "$0")")/../lab
@@ -17,6 +18,8 @@ source "$LAB_SOURCE/lib/by-hand.sh"
 created=("$bootstrap" "${masters[@]}" "${agents[@]}") oauth_enabled=false
 # All commands to a node share one SSH connection, as dcosforge's do.
 ssh_options=(-o ControlMaster=auto -o ControlPath="$work/%h" -o ControlPersist=5m)
+
+domain() { echo "$network-$(node_name "$1")"; }
 
 bring_up() {
   boot_machine "$1"
@@ -82,8 +85,54 @@ run_trial() {
 retire_agent() {
   local ssh_options=() # a shared connection would outlive the VM
   as_root "$1" 'systemctl kill -s SIGUSR1 dcos-mesos-slave; systemctl stop dcos-mesos-slave'
-  virsh -q destroy "$network-$(node_name "$1")"
+  virsh -q destroy "$(domain "$1")"
   rm "$by_hand/$(node_name "$1")".{qcow2,iso}
+}
+
+is_off() { [ "$(virsh -q domstate "$(domain "$1")")" = 'shut off' ]; }
+
+# shut_down ADDRESS: defines the transient VM first, so that it can be started again.
+shut_down() {
+  virsh dumpxml --inactive "$(domain "$1")" | virsh -q define /dev/stdin
+  virsh -q shutdown "$(domain "$1")"
+  until_true 300 is_off "$1"
+}
+
+power_on() { virsh -q start "$(domain "$1")"; }
+
+boot_id() {
+  local ssh_options=(-o ConnectTimeout=3) # a shared connection would outlive the boot
+  over_ssh "$1" 'cat /proc/sys/kernel/random/boot_id'
+}
+
+# has_rebooted ADDRESS BOOT-ID
+has_rebooted() {
+  local now
+  now=$(boot_id "$1") && [ "$now" != "$2" ]
+}
+
+reboot_master() {
+  local before limit=600
+  before=$(boot_id "$1")
+  virsh -q reboot "$(domain "$1")"
+  until_true "$limit" has_rebooted "$1" "$before"
+  await_node "$1"
+  until_true "$limit" zookeeper_serves
+}
+
+# Mesos's leader goes last, so that it changes only once.
+restart_masters() {
+  local leader address
+  leader=$(mesos_leader)
+  for address in "${masters[@]}"; do
+    [ "$address" = "$leader" ] || on_each "$address is back" reboot_master "$address"
+  done
+  on_each "$leader is back" reboot_master "$leader"
+}
+
+# dcosforge's packet filter refuses this host, so the requests start from a master.
+request_from_a_master() {
+  http() { over_ssh "${masters[0]}" "curl -sS --fail --connect-timeout 3 -m 20 ${*@Q}"; }
 }
 
 mkdir -p "$by_hand"
@@ -105,12 +154,30 @@ case $1 in
     await_health 600 "${agents[0]}"
     run_trial "${agents[0]}"
     ;;
+  stop)
+    on_each "the agents are off" shut_down "${agents[@]}"
+    on_each "the masters and the bootstrap machine are off" shut_down "${masters[@]}" "$bootstrap"
+    ;;
+  start)
+    on_each "virsh start" power_on "${created[@]}"
+    await_health 600 "${masters[@]}" "${agents[@]}"
+    ;;
+  restart)
+    restart_masters
+    await_health 600 "${masters[@]}" "${agents[@]}"
+    ;;
   check)
+    request_from_a_master
     ssh_key=$DCOSFORGE_STATE_DIR/dcos-lab/id_ed25519
     host_keys=$DCOSFORGE_STATE_DIR/dcos-lab/known_hosts
     await_health 30 "${masters[@]}" "${agents[@]}"
     ;;
-  remove) remove_machines ;;
+  remove)
+    for name in $(virsh -q list --all --persistent --name); do
+      [[ $name != "$network"-* ]] || virsh -q undefine "$name"
+    done
+    remove_machines
+    ;;
   paths)
     artifacts_export
     echo "$DCOSFORGE_LAB_INSTALLER"
