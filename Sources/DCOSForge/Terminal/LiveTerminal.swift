@@ -91,7 +91,7 @@ final class LiveTerminal: Sendable {
     switch event.kind {
     case .gateOpened, .interrupted, .stepRetrying: true
     case .stepFinished(_, .failed): true
-    case .runStarted, .stepStarted, .stepProgress, .stepFinished, .runFinished: false
+    case .runStarted, .stepStarted, .stepProgress, .stepFinished, .prompted, .runFinished: false
     }
   }
 

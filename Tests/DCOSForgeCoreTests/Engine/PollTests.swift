@@ -63,6 +63,25 @@ import Testing
     #expect(lag.withLock(\.self) > late)
   }
 
+  @Test func nudgeEndsAPauseThatHasGrownAndResetsTheBackoff() throws {
+    let late = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
+      let context = cluster.context()
+      let prompted = context.clock.now.advanced(by: .seconds(600))
+      let due = prompted.advanced(by: .seconds(2))
+      async let _: Void = {
+        try await context.clock.sleep(until: prompted)
+        context.nudge.send(at: prompted)
+      }()
+      try await context.poll(
+        until: due.advanced(by: .seconds(600)), every: .backoff(from: .milliseconds(100), upTo: nil)
+      ) { () async throws(ForgeError) -> PollResult<Void> in
+        context.clock.now >= due ? .done(()) : .pending("waiting", Self.cause)
+      }
+      return context.clock.now.since(due)
+    }.value
+    #expect(late <= .milliseconds(200))
+  }
+
   @Test func pollThatTimesOutDuringACheckThrowsTheErrorOfThePreviousCheck() throws {
     #expect(try wait(every: .fixed(.seconds(1)), secondCheckHangs: true).error == Self.cause)
   }

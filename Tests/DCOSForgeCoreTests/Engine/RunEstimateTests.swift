@@ -88,7 +88,7 @@ import Testing
   }
 
   @Test(arguments: [
-    (14, "Takes about 14 min (11 to 17), last run 14m00s."),
+    (14, "Takes about 14 min (11 to 16), last run 14m00s."),
     (1, "Takes about 60 s (50 to 70), last run 1m00s."),
   ])
   func estimateTextUsesSecondsOrMinutesDependingOnDuration(_ minutes: Int, _ words: String) throws {

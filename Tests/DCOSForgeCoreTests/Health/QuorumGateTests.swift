@@ -48,6 +48,50 @@ import Testing
     #expect(opened == [false, false, false, false, true])
   }
 
+  /// An ensemble with a static backend, whose Exhibitors have not polled yet.
+  private static var young: QuorumSample {
+    var sample = QuorumSample()
+    for observer in 0..<3 {
+      sample.change(observer) { $0.hasStaticBackend = true }
+      sample.exhibitor(of: observer) { servers in
+        for index in servers.indices { (servers[index].code, servers[index].isLeader) = (0, false) }
+      }
+    }
+    sample.change(1) { $0.syncedFollowers = 2 }
+    return sample
+  }
+
+  enum Flaw: CaseIterable {
+    case none, followerLags, followersUnknown, sharedBackend, restartPending, notServingAtLastPoll
+    case otherServers, otherLeader, restore
+  }
+
+  /// The second at which the gate opens, of polls that come every second.
+  @Test(arguments: zip(Flaw.allCases, [3, 10, 10, nil, nil, nil, nil, nil, nil]))
+  func shortEvidenceIsEnoughOnlyIfNoExhibitorCanRestartZooKeeper(flaw: Flaw, second: Int?) {
+    var sample = Self.young
+    switch flaw {
+    case .none, .restore: break
+    case .followerLags: sample.change(1) { $0.syncedFollowers = 1 }
+    case .followersUnknown: sample.change(1) { $0.syncedFollowers = nil }
+    case .sharedBackend: sample.change(2) { $0.hasStaticBackend = false }
+    case .restartPending: sample.exhibitor(of: 0) { $0[2].code = 1 }
+    case .notServingAtLastPoll: sample.exhibitor(of: 0) { $0[2].code = 2 }
+    case .otherServers: sample.exhibitor(of: 0) { $0.removeLast() }
+    case .otherLeader: sample.exhibitor(of: 0) { ($0[2].code, $0[2].isLeader) = (3, true) }
+    }
+    var gate = QuorumGate(masters: sample.masters, awaitsExhibitor: flaw == .restore)
+    #expect((0...60).map { _ in opens(&gate, sample, after: 1) }.firstIndex(of: true) == second)
+  }
+
+  @Test func electionThatKeepsTheLeaderRestartsTheWait() {
+    var reelected = Self.young
+    reelected.set(.serving(.leader, zxid: "0x200000000"), of: 1, seenBy: [0, 1, 2])
+    var gate = QuorumGate(masters: reelected.masters)
+    let opened = [Self.young, reelected, reelected].map { opens(&gate, $0, after: 3) }
+    #expect(opened == [false, false, true])
+  }
+
   @Test func threeConsecutiveHealthyPollsConfirmTheQuorum() {
     let good = QuorumSample()
     var gate = QuorumGate(masters: good.masters)

@@ -132,7 +132,7 @@ import Testing
       .backUp(BackupRequest(of: "x", master: master.address)),
       .restore(RestoreRequest(.space, on: master, of: Samples.spec)),
       .setUpDisks(DiskSetup([], role: .master)), .stepClock(to: nil), .repairZooKeeper(.reset),
-      .rerunUnits([]), .restartUnits([]),
+      .rerunUnits([]), .restartUnits([]), .prompt(PromptRequest([], masters: [])),
       .repairMesos(.inspectAgent), .setAttributes(AttributeRequest(.end, "", role: .agent)),
     ]
 
@@ -288,6 +288,7 @@ import Testing
     case .setUpDisks, .stepClock, .rerunUnits, .repairZooKeeper, .repairMesos, .setAttributes,
       .restartUnits:
       return clean([try MaintenanceReport(result, of: "maintenance", on: name).detail])
+    case .prompt: return clean(PromptRecord.all(in: result).map(\.reason))
     case .describe:
       let own = try NodeDescription(result, on: "\(name)")
       return clean([

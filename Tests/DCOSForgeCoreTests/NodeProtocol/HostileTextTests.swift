@@ -197,7 +197,7 @@ import Testing
         reached.insert(sample.task.kind)
       }
     }
-    let silent: Set<TaskKind> = [.checksum, .readLogs, .collectEvidence]
+    let silent: Set<TaskKind> = [.checksum, .readLogs, .collectEvidence, .prompt]
     #expect(reached.union(silent) == Set(TaskKind.allCases))
   }
 

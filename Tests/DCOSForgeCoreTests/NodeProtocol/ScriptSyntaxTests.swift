@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 
+@testable import ForgeDCOS
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
@@ -21,6 +22,15 @@ import Testing
     ("lease", .lease(.read)), ("set-resolvers", .setResolvers([IPv4Address(rawValue: 1)])),
     ("set-filter", .setFilter(Samples.filterRequest)),
     ("rerun-units", .rerunUnits(["a.service"])), ("step-clock", .stepClock(to: 1)),
+    (
+      "prompt",
+      .prompt(
+        PromptRequest(
+          StartupPrompt.list(
+            for: .master, .default,
+            in: .init(masters: 1, isNewEnsemble: false, startsAllAgents: true)),
+          masters: [IPv4Address(rawValue: 1)]))
+    ),
     ("repair-zookeeper", .repairZooKeeper(.reset)),
     ("set-attributes", .setAttributes(AttributeRequest(.replace, "rack:r1", role: .agent))),
     ("repair-mesos", .repairMesos(.packLog)), ("read-packages", .readPackages(.build)),

@@ -103,7 +103,7 @@ import Testing
   }
 
   @Test func secondUpRecoversAMasterThatLostPowerDuringTheFirstUp() throws {
-    let fault = try FaultSyntax.fault("powers-off=lxzk02@9m", of: Samples.spec)
+    let fault = try FaultSyntax.fault("powers-off=lxzk02@8m", of: Samples.spec)
     let simulationRun = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault]))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
     #expect(simulationRun.commandRuns.count == 2)
@@ -111,7 +111,7 @@ import Testing
     #expect(simulationRun.commandRuns.last?.succeeded == true)
   }
 
-  @Test(arguments: ["lxzk02@7m", "lxb002@100s", "lxb002@20s"])
+  @Test(arguments: ["lxzk02@400s", "lxb002@100s", "lxb002@20s"])
   func stepWhoseNodeLosesPowerReportsThatTheVMIsOff(_ when: String) throws {
     let fault = try FaultSyntax.fault("powers-off=\(when)", of: Samples.spec)
     let run = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault])).commandRuns.first
@@ -167,7 +167,7 @@ import Testing
   }
 
   @Test func simulationReportFitsIn80ColumnsAnd80Lines() throws {
-    let fault = try FaultSyntax.fault("powers-off=lxzk02@9m", of: Samples.spec)
+    let fault = try FaultSyntax.fault("powers-off=lxzk02@8m", of: Samples.spec)
     let simulationRuns = [
       Simulated.rehearsal.trial(Scenario(seed: 1)),
       Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault])),

@@ -129,9 +129,14 @@ final class PackagedCluster: RemoteShell {
     return (result, Array(output))
   }
 
-  private struct Connection: NodeConnection {
+  private final class Connection: NodeConnection {
     let cluster: PackagedCluster
     let node: NodeName
+
+    init(cluster: PackagedCluster, node: NodeName) {
+      self.cluster = cluster
+      self.node = node
+    }
 
     func run(
       _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?

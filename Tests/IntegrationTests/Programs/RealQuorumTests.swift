@@ -17,7 +17,8 @@ struct RealQuorumTests {
   ) async throws -> [QuorumGate.State] {
     var states: [QuorumGate.State] = []
     for _ in 0..<attempts {
-      states.append(gate.feed(await ensemble.round(), readDuring: .zero ... .zero))
+      let time = Duration.seconds(10 * states.count)
+      states.append(gate.feed(await ensemble.round(), readDuring: time...time))
       if case .open = states[states.count - 1] { break }
       try await Task.sleep(for: .milliseconds(500))
     }
@@ -37,7 +38,7 @@ struct RealQuorumTests {
 
   @Test func quorumCheckPassesOnHealthyEnsembleButNotWithBlockedPortOrDeadLeader() async throws {
     let ensemble = try await RealEnsemble()
-    var gate = QuorumGate(masters: ensemble.masters, stability: .zero)
+    var gate = QuorumGate(masters: ensemble.masters)
     let states = try await feed(&gate, ensemble, attempts: 120)
     let leader = try #require(leaderIfOpen(states.last), "\(states.suffix(1))")
     #expect(states.count >= 3)
@@ -46,6 +47,9 @@ struct RealQuorumTests {
         evidence.count == 3 && evidence[0].contains("confirmed by all 3 masters"), "\(evidence)")
       #expect(evidence.contains { $0.contains("ZooKeeper leader") })
     }
+
+    let reports = await ensemble.round().readings.compactMapValues { try? $0.get() }
+    #expect(reports.compactMapValues(\.syncedFollowers) == [leader: 2])
 
     // Blocking one master's client port hides it from the other masters, but the ensemble keeps
     // running.

@@ -34,6 +34,9 @@ extension Event.Kind {
       guard let status = record.exit.flatMap({ ExitStatus(rawValue: $0) }) else { return nil }
       self = .runFinished(status, elapsed: elapsed)
     case "interrupted": self = .interrupted(again: record.detail == EventRecord.atOnce)
+    case "prompted":
+      guard let node = record.node.flatMap({ NodeName($0) }) else { return nil }
+      self = .prompted(node, detail: record.detail ?? "")
     default:
       guard let id = record.id else { return nil }
       self.init(record, of: id)

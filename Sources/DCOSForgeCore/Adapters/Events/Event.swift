@@ -32,6 +32,8 @@ package struct Event: Hashable, Sendable {
     case stepFinished(StepID, StepOutcome)
     /// The end of a step's wait for a condition, with the observations that show it was met.
     case gateOpened(StepID, evidence: [String])
+    /// A prompt that ended, or failed to end, one of DC/OS's start-up waits on the node.
+    case prompted(NodeName, detail: String)
     /// An interrupt. `again` marks the second one, which cancels the running steps.
     case interrupted(again: Bool)
     case runFinished(ExitStatus, elapsed: Duration)
@@ -45,7 +47,8 @@ package struct EventRecord: Codable, Hashable, Sendable {
   package var time: String
   package var elapsedMilliseconds: Int64
   /// The type: `run-started`, `step-started`, `step-progress`, `step-retrying`, `step-finished`,
-  /// `gate-opened`, `interrupted`, `run-finished`, or outside the journal `command-failed`.
+  /// `gate-opened`, `prompted`, `interrupted`, `run-finished`, or outside the journal
+  /// `command-failed`.
   package var event: String
   package var command: String?
   package var cluster: String?
@@ -156,6 +159,10 @@ package struct EventRecord: Codable, Hashable, Sendable {
       self.event = "gate-opened"
       self.evidence = evidence
       name(id)
+    case .prompted(let node, let detail):
+      self.event = "prompted"
+      self.node = node.description
+      self.detail = detail
     case .interrupted(let again):
       self.event = "interrupted"
       detail = again ? Self.atOnce : "after the running steps"

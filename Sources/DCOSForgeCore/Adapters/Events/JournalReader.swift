@@ -73,6 +73,8 @@ package struct PastRun: Sendable {
 
   /// The exit status, or nil if the run was killed or is still in progress.
   package var status: ExitStatus? {
-    if case .runFinished(let status, _)? = events.last?.kind { status } else { nil }
+    // A snapshot's prompts come after its run.
+    let last = events.last { if case .prompted = $0.kind { false } else { true } }
+    return if case .runFinished(let status, _)? = last?.kind { status } else { nil }
   }
 }

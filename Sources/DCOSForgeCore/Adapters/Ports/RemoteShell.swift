@@ -19,7 +19,7 @@ package protocol RemoteShell: Sendable {
 /// An open connection to a node, on which many tasks can run commands concurrently. Once it has
 /// broken, every call throws an `unreachable` error with disposition `retry`; the caller must
 /// reconnect. A canceled call throws `interrupted` at once, and its process receives SIGHUP.
-package protocol NodeConnection: Sendable {
+package protocol NodeConnection: AnyObject, Sendable {
   /// Runs a task and collects its output, passing each chunk in order to `output` on the calling
   /// task. A command that a signal kills returns a result. Exceeding `timeout` throws a `timeout`
   /// error, and exceeding ``NodeTask/outputLimit`` a `step` error; both send SIGHUP.

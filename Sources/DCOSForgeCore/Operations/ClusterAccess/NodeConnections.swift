@@ -159,6 +159,8 @@ package actor NodeConnections {
     }
   }
 
+  package func isOpen(_ node: NodeName) -> Bool { open[node] != nil }
+
   package func close(_ node: NodeName) async {
     if let connection = open[node] { await discard(node, connection) }
   }
@@ -194,7 +196,8 @@ package actor NodeConnections {
   }
 
   private func discard(_ node: NodeName, _ connection: any NodeConnection) async {
-    open[node] = nil
+    // A command may fail after its connection has been replaced.
+    if open[node] === connection { open[node] = nil }
     await connection.close()
   }
 }

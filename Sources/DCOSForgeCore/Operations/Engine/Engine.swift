@@ -39,13 +39,19 @@ package struct Engine: Sendable {
   let limits: ParallelSpec
   let perform: Performer
 
-  /// Runs a plan between the events that mark the start and the end of a run.
+  /// Runs a plan between the events that mark the start and the end of a run. `companion` runs
+  /// beside the steps, and is canceled after the last one.
   package static func run(
     _ plan: Plan, of cluster: String, within limits: ParallelSpec, as command: String,
-    _ context: ForgeContext, _ perform: @escaping Performer
+    _ context: ForgeContext, companion: @escaping @Sendable () async -> Void = {},
+    _ perform: @escaping Performer
   ) async -> RunReport {
     context.emit(.runStarted(command: command, cluster: cluster, steps: plan.steps.count))
-    let records = await Engine(context: context, limits: limits, perform: perform).run(plan)
+    let records = await withDiscardingTaskGroup { group in
+      group.addTask { await companion() }
+      defer { group.cancelAll() }
+      return await Engine(context: context, limits: limits, perform: perform).run(plan)
+    }
     let elapsed = context.clock.now.since(context.start)
     let report = RunReport(plan: plan, records: records, elapsed: elapsed)
     context.emit(.runFinished(report.status, elapsed: elapsed))

@@ -13,6 +13,7 @@ package struct ForgeContext: Sendable {
   /// The receiver of the run's events, in order. It is called from many tasks.
   package var sink: @Sendable (Event) -> Void
   package var stop: StopSignal
+  package let nudge = Nudge()
   package var jitterSeed: UInt64
   /// The directory for backups, or nil to keep none.
   package var backups: String?

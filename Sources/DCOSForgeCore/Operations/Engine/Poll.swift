@@ -15,7 +15,7 @@ package enum PollInterval: Sendable {
   /// An interval at least as long as the last check took, so checks fill at most half the time.
   case atLeast(Duration)
   /// An interval at least as long as the last check took, which grows to a tenth of the time for
-  /// which the status has been unchanged.
+  /// which the status has been unchanged and no ``Nudge`` has come.
   case backoff(from: Duration, upTo: Duration?)
 
   /// Returns the delay before the next check. Except with `backoff`, a short `total` timeout
@@ -69,10 +69,18 @@ extension ForgeContext {
         last = timeout
         if stop.isRaised { throw .stopped }
         let now = clock.now
-        delay = interval.next(
-          checkTook: now.since(started), unchangedFor: now.since(changed), total: total)
-        guard now.advanced(by: delay) < deadline else { throw timeout }
-        do { try await clock.sleep(for: delay) } catch { throw cause(of: .stopped) }
+        func nextCheck(unchangedFor time: Duration) -> Moment {
+          now.advanced(
+            by: interval.next(checkTook: now.since(started), unchangedFor: time, total: total))
+        }
+        let latest = nextCheck(unchangedFor: now.since(max(changed, nudge.last ?? changed)))
+        guard latest < deadline else { throw timeout }
+        do {
+          try await nudge.sleep(from: nextCheck(unchangedFor: .zero), to: latest, on: clock)
+        } catch {
+          throw cause(of: .stopped)
+        }
+        delay = clock.now.since(now)
       }
     }
   }

@@ -67,7 +67,7 @@ package struct RunEstimate: Hashable, Sendable {
   private static let steps = 50_000
   /// How much faster or slower than earlier runs a run may be, because the machines' load varies.
   /// It is calibrated so that the range holds 80% of a simulated cluster's runs.
-  private static let speedSpreadPercent = 24
+  private static let speedSpreadPercent = 22
   private static let usualVerification = Duration.seconds(10)
   /// The time in which a master is back after a boot, even on a fast host. DC/OS 1.11.2 and 2.2.1
   /// took 82 to 163 s, of which Exhibitor's polls are 60 s.

@@ -4,10 +4,11 @@ internal import Synchronization
 /// attempt. A second Ctrl-C cancels the run's task.
 package final class StopSignal: Sendable {
   private let raised = Atomic<Bool>(false)
+  private let other: StopSignal?
 
-  package init() {}
+  package init(alsoRaisedBy other: StopSignal? = nil) { self.other = other }
 
-  package var isRaised: Bool { raised.load(ordering: .acquiring) }
+  package var isRaised: Bool { raised.load(ordering: .acquiring) || other?.isRaised == true }
 
   package func raise() { raised.store(true, ordering: .releasing) }
 }

@@ -28,6 +28,7 @@ struct StepContext: Sendable {
   let postponedAgents: Locked<[VMMetadata]>
   /// The result of the final health check, once all nodes are healthy.
   let verdict: Locked<ClusterHealth?>
+  let prompter: Prompter
   var packetFilter: PacketFilter?
 
   static let pollInterval = Duration.milliseconds(250)
@@ -50,6 +51,10 @@ struct StepContext: Sendable {
   }
 
   func progress(_ detail: String) { forge.emit(.stepProgress(id, detail: detail)) }
+
+  /// Has DC/OS's start-up prompted on the masters and on `others`, until the current wait or the
+  /// step ends.
+  func promptMasters(and others: [NodeSpec] = []) { prompter.promptMasters(and: others, for: id) }
 
   /// Returns a callback that reports a transfer once per 10 percent, such as `base.qcow2 40%`.
   func transferProgress(of total: Int64, name: String = "") -> @Sendable (Int64) -> Void {
@@ -103,6 +108,7 @@ struct StepContext: Sendable {
     for check: () async -> PollResult<Value>
   ) async throws(ForgeError) -> Value {
     var timeout = timeout
+    defer { prompter.stopPrompting(for: id) }
     return try await forge.poll(
       until: deadline, every: .backoff(from: minInterval, upTo: maxInterval),
       onChange: { forge.emit(.stepProgress(id, detail: $0, code: $1.code)) },

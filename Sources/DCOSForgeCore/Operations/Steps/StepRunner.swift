@@ -1,4 +1,5 @@
 package import ForgeClusterAccess
+import ForgeDCOS
 package import ForgeEngine
 package import ForgeHealth
 package import ForgeModel
@@ -23,13 +24,16 @@ package struct StepRunner: Sendable {
   private let postponedAgents = Locked<[VMMetadata]>([])
   private let readyBuilders = Locked<Set<NodeName>>([])
   private let verdict = Locked<ClusterHealth?>(nil)
+  private let healthOutcome: HealthOutcome
+  private let prompter: Prompter
   private let files: StepOutput<ServedFiles>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
-  /// Creates a runner. `hosts` and `servedFiles` are as observed during planning.
+  /// Creates a runner. `hosts`, `domains` and `servedFiles` are as observed during planning.
   package init(
     _ plan: Plan, blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
-    hosts: [String: HostFacts], servedFiles: ServedFiles?, commit: PendingCommit = PendingCommit()
+    hosts: [String: HostFacts], domains: [DomainRecord] = [], servedFiles: ServedFiles?,
+    commit: PendingCommit = PendingCommit()
   ) {
     self.commit = commit
     let spec = blueprint.wanted.spec
@@ -47,6 +51,9 @@ package struct StepRunner: Sendable {
     rebuild = Locked(Restoration(rebuilding: spec))
     drains = SharedDrains(plan, blueprint.request)
     files = StepOutput(.checksums, observed: servedFiles)
+    healthOutcome = HealthOutcome(context)
+    prompter = Prompter(
+      spec, in: .init(plan, blueprint, domains: domains), forge: context, connections: connections)
   }
 
   private var spec: ClusterSpec { blueprint.wanted.spec }
@@ -56,6 +63,9 @@ package struct StepRunner: Sendable {
   /// The cluster's health, once a `health` step has found all nodes healthy.
   package var health: ClusterHealth? { verdict.withLock(\.self) }
 
+  /// Prompts DC/OS on the nodes that the steps wait for, until the task is canceled.
+  @Sendable package func sendPrompts() async { await prompter.run() }
+
   package func run(
     _ planned: PlannedStep, until deadline: Moment
   ) async throws(ForgeError) -> StepOutcome {
@@ -63,20 +73,24 @@ package struct StepRunner: Sendable {
     // Invalidate the cached state of the hypervisors even if the step fails, because a failed
     // attempt may have changed something.
     defer { machines.inventory.invalidate(id.kind == .preparedLayer ? nil : id.node) }
+    defer { prompter.stopPrompting(for: id) }
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
       mesos: mesos, machines: machines, gate: gate, commit: commit, rebuild: rebuild,
       agentGuard: agentGuard, drains: drains, postponedAgents: postponedAgents, verdict: verdict,
-      packetFilter: plan.packetFilter)
+      prompter: prompter, packetFilter: plan.packetFilter)
     do throws(ForgeError) {
       // A wipe is committed in the `remove` step, or here if the node has no VM to remove.
       if [.layerBuilder, .preparedLayer, .machine, .markGone].contains(id.kind), let node = id.node
       {
         try await commit.takeHold(of: node, context)
       }
-      return try await step(for: planned).run(context)
+      let outcome = try await step(for: planned).run(context)
+      if id.kind == .health { healthOutcome.end(with: nil) }
+      return outcome
     } catch {
       var error = error
+      if id.kind == .health { healthOutcome.end(with: error) }
       guard let node = id.node.flatMap(spec.node) else { throw error }
       if let departure = drains.departures[node.name] {
         drains.ledger.withLock {
@@ -214,7 +228,8 @@ package struct StepRunner: Sendable {
     case .resyncZooKeeper(let name, let awaitsQuorum):
       ResyncZooKeeperStep(master: try node(name), awaitsQuorum: awaitsQuorum)
     case .copyReplicatedLog(let masters): CopyReplicatedLogStep(masters: try masters.map(node))
-    case .quorum: QuorumStep()
+    case .quorum:
+      QuorumStep(awaitsExhibitor: plan.steps.contains { $0.id.kind == .resumeServices })
     case .restoreEtcdKeys: LoadDatabaseStep(part: .keys)
     case .restoreUsers: LoadDatabaseStep(part: .users)
     case .restoreMesos: RestoreMesosStep()
@@ -240,7 +255,9 @@ package struct StepRunner: Sendable {
     case .retire(let name): RetireStep(agent: name)
     case .health(let excluded): HealthStep(excluded: excluded, untested: Set(plan.trialAgents))
     case .trial(let agents, let excluded):
-      TrialStep(agents: agents.compactMap(spec.node), health: HealthStep(excluded: excluded))
+      TrialStep(
+        agents: agents.compactMap(spec.node), health: HealthStep(excluded: excluded),
+        healthOutcome: healthOutcome)
     case .eraseDisks(let guarding):
       EraseDisksStep(disks: planned.erasedDisks, masters: guarding.compactMap(spec.node))
     case .finishPatch(let nodes): FinishPatchStep(nodes: nodes.compactMap(spec.node))

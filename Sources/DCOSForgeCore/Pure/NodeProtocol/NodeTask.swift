@@ -49,6 +49,8 @@ package enum NodeTask: Hashable, Sendable {
   /// A start of the given services, without waiting for them.
   case rerunUnits([String])
   case restartUnits([String])
+  /// A watch of DC/OS's start-up, which prints a ``PromptRecord`` for each prompt that it sends.
+  case prompt(PromptRequest)
   /// An inspection or repair of a master's ZooKeeper files.
   case repairZooKeeper(ZooKeeperRepair)
   /// A repair of the state that Mesos stores on the node's disk.
@@ -126,7 +128,7 @@ extension NodeTask {
     case .restartUnits, .killReplica, .runCommand: Self.smallOutputLimit
     case .probePorts: Self.largeOutputLimit
     case .setKeys, .setResolvers, .stagePackages, .lease, .rerunUnits: Self.smallOutputLimit
-    case .setFilter, .setHostKey: Self.smallOutputLimit
+    case .setFilter, .setHostKey, .prompt: Self.smallOutputLimit
     case .readLogs, .readTaskOutput: 2 * LogRequest.byteLimit + Self.smallOutputLimit
     }
   }
@@ -165,6 +167,7 @@ extension NodeTask {
     case .stepClock(let time): NodeScript.stepClock(to: time)
     case .rerunUnits(let units): NodeScript.rerunUnits(units)
     case .restartUnits(let units): NodeScript.restartUnits(units)
+    case .prompt(let request): request.script
     case .repairZooKeeper(let repair): NodeScript.repairZooKeeper(repair)
     case .repairMesos(let repair): NodeScript.repairMesos(repair)
     case .setAttributes(let request): NodeScript.setAttributes(request)

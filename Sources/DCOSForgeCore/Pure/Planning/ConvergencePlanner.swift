@@ -204,7 +204,7 @@ struct ConvergencePlanner {
     let trial = TrialPlanner(
       request: request, spec: spec, owned: inventory.owned, nodeStates: nodeStates,
       uninspected: observed.uninspected, hasLostMajority: recovery.lostMajority != nil, step: step)
-    steps += [health] + trial.steps
+    steps += [health] + trial.steps(beside: health)
     // 8. Erase the old disks of wiped nodes, last, so that a failed wipe still has them.
     return steps + erasure.steps(nodeStates, requiring: stepsSoFar())
   }

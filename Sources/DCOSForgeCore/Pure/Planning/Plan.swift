@@ -170,7 +170,8 @@ package struct Plan: Hashable, Sendable {
     if order.count < steps.count {
       throw cycle(steps.indices.filter { remainingWaits[$0] > 0 }.map { steps[$0] })
     }
-    var paths = steps.map(\.limit)
+    // The trial ends only after the health check, so it must not take the last slot before it.
+    var paths = steps.map { $0.id.kind == .trial ? .zero : $0.limit }
     for index in order.reversed() {
       paths[index] += waits.followers[index].lazy.map { paths[$0] }.max() ?? .zero
     }

@@ -35,6 +35,8 @@ extension SimulatedWorld {
     case .settles: settle(disk)
     case .zooKeeperStarts(let started): startZooKeeper(disk, exhibitorStarted: started)
     case .exhibitorPolls(let started): pollExhibitor(disk, started: started)
+    case .attempts(let link, let started): attempt(link, on: disk, dcosStarted: started)
+    case .promptTakesEffect(let prompt): applyPrompt(prompt, on: disk)
     case .registers: register(disk)
     case .follows(let round): follow(disk, round: round)
     case .election, .mesosElection, .flaps, .secondLeaderEnds, .losesPower, .drainEnds, .deploysApp,
@@ -107,6 +109,7 @@ extension SimulatedWorld {
       }
     if isAnswered {
       machines[disk]?.isClockSynchronised = true
+      sendDuePrompts(on: disk)
     } else {
       schedule(.clockSyncs, after: .seconds(5), disk: disk)
     }
@@ -150,6 +153,8 @@ extension SimulatedWorld {
     node.stopDCOS()
     node.outages = node.outages.filter { $0.value.kind == .broken }
     node.generation = nil
+    node.promptScript = nil
+    node.promptsInEffect = []
     node.upgrade = nil
     machines[disk] = node
     groupsToWake.append(node.group)

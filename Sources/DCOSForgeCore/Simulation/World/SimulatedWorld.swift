@@ -1,3 +1,4 @@
+import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePorts
@@ -93,6 +94,9 @@ package struct SimulatedWorld: Sendable {
       case registers
       /// Events that carry the moment of Exhibitor's start, so that a restart invalidates them.
       case zooKeeperStarts(Moment), exhibitorPolls(Moment)
+      /// An attempt at a link, with the moment at which DC/OS started.
+      case attempts(SimulatedStartup.Link, Moment)
+      case promptTakesEffect(StartupPrompt)
       case election(round: Int), follows(round: Int), mesosElection(round: Int)
       case secondLeaderEnds, flaps(round: Int)
       case losesPower(NodeName), drainEnds(IPv4Address), deploysApp(NodeName)
@@ -122,6 +126,8 @@ package struct SimulatedWorld: Sendable {
   package internal(set) var faults: [Fault]
   /// Whether any node may have ``SimulatedNode/outages``, which spares most runs the search.
   var hasUnitOutages = false
+  /// The system disks of the nodes whose ``SimulatedNode/startup`` may have pending links.
+  var startingDisks: Set<String> = []
   /// The milliseconds by which all nodes' clocks are ahead of the workstation's.
   package var clockOffset: Int64 = 0
 
@@ -254,6 +260,7 @@ package struct SimulatedWorld: Sendable {
     guard var node = machines.removeValue(forKey: old) else { return }
     node.disk = new
     add(node)
+    startingDisks.insert(new)
     ensemble.admitted = ensemble.admitted.mapValues { ($0.disk == old ? new : $0.disk, $0.number) }
     agenda = Heap(
       agenda.unordered.map { alarm in

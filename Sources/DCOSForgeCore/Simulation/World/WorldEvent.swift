@@ -1,3 +1,4 @@
+package import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
@@ -35,6 +36,7 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
     case ensemble(leader: NodeName?, serving: [NodeName])
     /// A poll by the node's Exhibitor that saw a change, and the number of members serving.
     case exhibitor(NodeName, serving: Int)
+    case prompted(NodeName, StartupPrompt)
     case mesosLeader(NodeName?)
     case registered(NodeName)
     /// An agent that the Mesos leader marked as gone.
@@ -69,6 +71,7 @@ extension WorldEvent.Kind {
     case .ensemble(let leader, let serving):
       "ensemble leader \(leader?.description ?? "none") serving \(serving)"
     case .exhibitor(let node, let serving): "\(node) Exhibitor sees \(serving) serving"
+    case .prompted(let node, let prompt): "\(node) \(prompt.summary)"
     case .mesosLeader(let node): "Mesos leader \(node?.description ?? "none")"
     case .registered(let node): "\(node) registered"
     case .deregistered(let node): "\(node) deregistered"

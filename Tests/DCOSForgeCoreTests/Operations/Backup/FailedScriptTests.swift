@@ -31,8 +31,12 @@ import Testing
     }
   }
 
-  private struct Connection: NodeConnection {
+  private final class Connection: NodeConnection {
     let base: any NodeConnection
+
+    init(base: any NodeConnection) {
+      self.base = base
+    }
 
     func run(
       _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?

@@ -39,9 +39,14 @@ import Testing
     }
   }
 
-  private struct Connection: NodeConnection {
+  private final class Connection: NodeConnection {
     let shell: Shell
     let base: any NodeConnection
+
+    init(shell: Shell, base: any NodeConnection) {
+      self.shell = shell
+      self.base = base
+    }
 
     private func answer(within timeout: Duration) async throws(ForgeError) -> String {
       try? await shell.cluster.clock.sleep(for: shell.text == nil ? timeout : .seconds(1))

@@ -139,6 +139,7 @@ import Testing
   /// Marathon would keep the ID of the instance that it moves, so a late call would hit new data.
   @Test func instanceThatMarathonMayStillMoveItselfGetsOnlyTheCommand() throws {
     let bench = try running(DCOSVersion(1, 13, 2))
+    try bench.idle(seconds: 60)
     // Marathon hears nothing of the task once Mesos has dropped the agent (MESOS-9545).
     let address = try app("db", bench).host
     bench.cluster.change { $0.ensemble.registered.removeAll { $0 == address } }

@@ -46,7 +46,6 @@ import Testing
   @Test func trialTaskRunsOnlyOnNewOrReinstalledAgents() throws {
     let record = try trial(in: bench.up())
     #expect(record.outcome == .unchanged("passed on 3 of 3 agents"))
-    #expect(record.ended - record.started < .seconds(15))
     try bench.up().check()
     try bench.wipe(["lxb002"], rejoins: true).check()
     let wanted = bench.wanted
@@ -58,6 +57,34 @@ import Testing
     }
     #expect(tested == ["lxb001", "lxb002", "lxb003", "lxb002", "lxb001"])
     #expect(apps.isEmpty)
+  }
+
+  @Test func trialRunsWhileHealthIsCheckedAndEndsRightAfterIt() throws {
+    bench.cluster.plant(.neverHealthy(agents[0].name))
+    try bench.up(until: .agents).check()
+    bench.cluster.removeFaults()
+    let disk = try bench.node("lxb001").disk
+    bench.cluster.change { $0.schedule(.settles, after: .seconds(200), disk: disk) }
+    let report = try bench.up()
+    let health = try #require(report.records.first { $0.step.id.kind == .health })
+    #expect(try trial(in: report).outcome == .unchanged("passed on 3 of 3 agents"))
+    #expect(try (.zero ..< .seconds(1)).contains(trial(in: report).ended - health.ended))
+  }
+
+  @Test mutating func trialDoesNotKeepTheHealthCheckFromTheOnlySlot() throws {
+    bench.spec.parallel.steps = 1
+    #expect(try trial(in: bench.up()).outcome == .unchanged("passed on 3 of 3 agents"))
+  }
+
+  @Test func trialBesideAFailingHealthCheckIsSkippedAndCountsForNoAgent() throws {
+    bench.cluster.plant(.neverHealthy(agents[0].name))
+    let report = try bench.up()
+    guard case .skipped(because: StepID(.health), _) = try trial(in: report).outcome else {
+      Issue.record("the trial was not skipped")
+      return
+    }
+    #expect(apps.isEmpty)
+    #expect(try agents.allSatisfy { try bench.metadata("\($0.name)").has(.trial) })
   }
 
   @Test func upRunsATrialTaskOnEveryAgentOfAClusterWith101Agents() throws {

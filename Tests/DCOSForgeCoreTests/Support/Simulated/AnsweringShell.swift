@@ -15,9 +15,14 @@ struct AnsweringShell: RemoteShell {
     }
   }
 
-  private struct Connection: NodeConnection {
+  private final class Connection: NodeConnection {
     let base: any NodeConnection
     let answer: @Sendable (NodeTask) -> String?
+
+    init(base: any NodeConnection, answer: @escaping @Sendable (NodeTask) -> String?) {
+      self.base = base
+      self.answer = answer
+    }
 
     func run(
       _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?

@@ -105,7 +105,7 @@ package struct LiveBoard: Sendable {
       case .changed, .unchanged: break
       }
     case .interrupted: isStopping = true
-    case .gateOpened, .runFinished: break
+    case .gateOpened, .prompted, .runFinished: break
     }
   }
 

@@ -33,6 +33,7 @@ package struct PlainText: Sendable {
       }
     case .gateOpened(let id, let evidence):
       return evidence.map { head + label(id) + "evidence: " + $0 }
+    case .prompted(let node, let detail): return [head + label("\(node)", "prompt") + detail]
     case .interrupted(let again):
       return [
         head
@@ -54,8 +55,11 @@ package struct PlainText: Sendable {
   }
 
   private func label(_ id: StepID) -> String {
-    let node = id.node?.description ?? id.hypervisor ?? "cluster"
-    return node.padded(to: nodeWidth) + "  " + id.kind.rawValue.padded(to: 15) + " "
+    label(id.node?.description ?? id.hypervisor ?? "cluster", id.kind.rawValue)
+  }
+
+  private func label(_ node: String, _ activity: String) -> String {
+    node.padded(to: nodeWidth) + "  " + activity.padded(to: 15) + " "
   }
 
   private func outcomeLines(_ outcome: StepOutcome, of id: StepID) -> [String] {
@@ -87,7 +91,7 @@ package struct PlainFilter: Sendable {
     case .runStarted:
       firstNodeByError = [:]
       repeats = []
-    case .stepProgress: return false
+    case .stepProgress, .prompted: return false
     case .stepStarted, .stepFinished, .stepRetrying, .gateOpened, .interrupted, .runFinished: break
     }
     return true

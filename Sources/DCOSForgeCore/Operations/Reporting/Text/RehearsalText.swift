@@ -264,6 +264,8 @@ extension Fault {
     case .pathBlocked(let source, let target, let port):
       "\(source) cannot reach \(target)" + (port.map { " on port \($0)" } ?? "")
     case .executorsFail(let node): "no executor starts on \(node)"
+    case .sharedExhibitorBackend: "Exhibitor has a shared backend"
+    case .promptsFail(let node): "\(node) refuses every prompt"
     case .installerHangs: "the bootstrap node's server hangs"
     case .clockNeverSyncs(let node): "the clock on \(node) never synchronizes"
     case .prerequisiteFails(let node, let times):

@@ -21,7 +21,7 @@ package struct WaitReminder: Sendable {
       running[id] = (event.elapsed + unusual, "still running")
     case .stepProgress(let id, let detail, _): running[id]?.status = detail
     case .stepFinished(let id, _): running[id] = nil
-    case .runStarted, .stepRetrying, .gateOpened, .interrupted, .runFinished: break
+    case .runStarted, .stepRetrying, .gateOpened, .prompted, .interrupted, .runFinished: break
     }
   }
 

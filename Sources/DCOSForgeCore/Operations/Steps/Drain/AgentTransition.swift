@@ -115,6 +115,7 @@ struct AgentTransition {
     }
     try await context.wait(timeout: timeout()) { () -> PollResult<Void> in
       let master = context.mesos.master(inRound: round)
+      if round > 1 { context.promptMasters(and: [context.spec.node(agent)].compactMap(\.self)) }
       round += 1
       do throws(ForgeError) {
         guard let list = try await list(master, lastCall) else {

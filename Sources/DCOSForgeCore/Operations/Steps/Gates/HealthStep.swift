@@ -76,6 +76,7 @@ struct HealthStep: Step {
         failure = error
       }
       guard health.isHealthy else {
+        context.promptMasters(and: nodes.filter { healthy[$0.name] == nil })
         await rerunFailedServices(health, &reruns, context)
         return await watch.pending(
           health.summary, timeout(health, context), failing: health.causes, in: health)

@@ -32,6 +32,7 @@ struct JoinStep: Step {
       switch await status(via: context.mesos.master(inRound: round), context.mesos) {
       case .joined(let evidence): return .done(.unchanged(evidence))
       case .notYet(let status):
+        context.promptMasters(and: [agent])
         return await watch.pending(
           status, timeout(context, observed: status),
           failing: [HealthCause(node: agent.name, component: .mesosAgent)])
@@ -50,6 +51,7 @@ struct JoinStep: Step {
     func failure() -> ForgeError { timeout(context, observed: status).addingAdvice(advice) }
     return try await context.wait(timeout: failure()) { () -> PollResult<AgentStateReport> in
       let master = context.mesos.master(inRound: round)
+      if round > 0 { context.promptMasters(and: [agent]) }
       round += 1
       status = "the Mesos agent has not registered yet"
       do throws(ForgeError) {

@@ -10,9 +10,14 @@ import ForgeSupport
 
 /// A step that verifies the ZooKeeper quorum. No agent is installed before it has succeeded.
 struct QuorumStep: Step {
+  /// Whether to wait for each Exhibitor's first poll, as after a restore, whose next steps need the
+  /// databases that start in that time.
+  let awaitsExhibitor: Bool
+
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let masters = context.spec.nodes(.master)
-    let (leader, evidence) = try await context.waitForQuorum(QuorumGate(masters: masters))
+    let (leader, evidence) = try await context.waitForQuorum(
+      QuorumGate(masters: masters, awaitsExhibitor: awaitsExhibitor))
     // The verified quorum is recorded before any agent is installed. From this point on, dcosforge
     // checks that the quorum would survive before it stops or removes one of these masters.
     try await context.machines.record(.quorumVerified, of: masters)
@@ -29,8 +34,7 @@ struct QuorumStep: Step {
 extension StepContext {
   /// Waits until a single reading shows all masters serving under one ZooKeeper leader.
   func waitForQuorum() async throws(ForgeError) {
-    let gate = QuorumGate(masters: spec.nodes(.master), needed: 1, stability: .zero)
-    _ = try await waitForQuorum(gate)
+    _ = try await waitForQuorum(QuorumGate(singleReadingOf: spec.nodes(.master)))
   }
 
   fileprivate func waitForQuorum(
@@ -46,6 +50,7 @@ extension StepContext {
       case .open(let leader, let evidence):
         return .done((leader, evidence))
       case .awaiting(let good, let reasons):
+        promptMasters()
         let status =
           reasons.isEmpty
           ? "\(min(good, gate.needed)) of \(gate.needed) consecutive checks passed"

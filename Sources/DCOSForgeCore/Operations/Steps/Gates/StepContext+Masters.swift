@@ -67,6 +67,7 @@ extension StepContext {
     try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
       let health = await reader.read()
       guard let status = await blocker(health) else { return .done(()) }
+      promptMasters()
       let unhealthy = awaiting().filter { health.problem(on: $0, in: components) != nil }.map(
         \.name)
       let failing = health.causes.filter { unhealthy.contains($0.node) }

@@ -1,28 +1,71 @@
 import ForgeClusterAccess
+import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
+/// The outcome of a run's `health` step, for the `trial` step that runs beside it.
+final class HealthOutcome: Sendable {
+  /// A signal that is raised when the step fails, or the run is stopped.
+  let stop: StopSignal
+  private let result = Locked<Result<Moment, ForgeError>?>(nil)
+  private let forge: ForgeContext
+
+  init(_ forge: ForgeContext) {
+    self.forge = forge
+    stop = StopSignal(alsoRaisedBy: forge.stop)
+  }
+
+  /// The moment at which the step passed or its error, once it has ended.
+  var value: Result<Moment, ForgeError>? { result.withLock(\.self) }
+
+  func end(with error: ForgeError?) {
+    result.withLock { $0 = error.map { .failure($0) } ?? .success(forge.clock.now) }
+    if error != nil { stop.raise() }
+    forge.nudge.send(at: forge.clock.now)
+  }
+}
+
 /// A step that runs a trial task on each new agent. An agent that fails stays marked in its VM's
 /// metadata, so the next `up` tests it again.
+///
+/// It starts together with the `health` step, and ends after it. Only a trial on a healthy cluster
+/// counts against an agent, so those that did not pass are tested again.
 struct TrialStep: Step {
   let agents: [NodeSpec]
   let health: HealthStep
+  let healthOutcome: HealthOutcome
 
-  /// The length of a trial after which health is checked again, as a node failure may have delayed
-  /// it.
+  /// The age of the verdict after which health is checked again, as a node failure may have delayed
+  /// the trial.
   private static let healthVerdictLifetime = Duration.seconds(45)
   private static let maximumShownAgents = 5
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let began = context.now
+    var forge = context.forge
+    forge.stop = healthOutcome.stop
     var runner = TrialRunner(
-      context.spec, for: .up, context: context.forge, connections: context.connections)
-    let results = try await runner.run(on: agents)
+      context.spec, for: .up, context: forge, connections: context.connections)
+    var results: [TrialResult]
+    let verified: Moment
+    do throws(ForgeError) {
+      results = try await runner.run(on: agents).filter { $0.outcome == .passed }
+      verified = try await waitForHealth(context)
+    } catch {
+      guard case .failure(let cause)? = healthOutcome.value, cause.category != .interrupted else {
+        throw error
+      }
+      return .skipped(because: StepID(.health), cause.description)
+    }
+    let passed = Set(results.map(\.node))
+    if passed.count < agents.count {
+      runner = TrialRunner(context.spec, for: .up, context: forge, connections: context.connections)
+      results += try await runner.run(on: agents.filter { !passed.contains($0.name) })
+    }
     let failed = results.filter { $0.outcome == .failed }
-    if failed.isEmpty, context.now.since(began) > Self.healthVerdictLifetime {
+    if failed.isEmpty, context.now.since(verified) > Self.healthVerdictLifetime {
       _ = try await health.run(context.limited(to: context.limits.health))
     }
     let names = Set(failed.map(\.node))
@@ -43,6 +86,17 @@ struct TrialStep: Step {
     return .unchanged(
       "passed on \(results.count - untested.count) of \(results.count.of("agent"))",
       warnings: warnings)
+  }
+
+  private func waitForHealth(_ context: StepContext) async throws(ForgeError) -> Moment {
+    try await context.forge.poll(
+      until: context.deadline, every: .backoff(from: .milliseconds(10), upTo: .seconds(2))
+    ) { () throws(ForgeError) -> PollResult<Moment> in
+      guard let verified = try healthOutcome.value?.get() else {
+        return .pending("", ForgeError(.timeout, "the health check did not end"))
+      }
+      return .done(verified)
+    }
   }
 
   private static func lines(_ results: [TrialResult]) -> [String] {

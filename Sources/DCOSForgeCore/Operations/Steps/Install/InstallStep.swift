@@ -21,6 +21,9 @@ struct InstallStep: Step {
     {
       try await AgentMaintenance(agent: node).hold(context)
     }
+    // In DC/OS 2.2, the installer does not end until ZooKeeper listens.
+    context.prompter.reset(node.name)
+    if node.role == .master { context.promptMasters() }
     let result = try await context.runWithProgress(
       .install(installation), on: node, timeout: context.limits.install)
     let report = try InstallReport(result, for: installation, on: node.name)

@@ -78,6 +78,7 @@ struct RestartStep: Step {
 
   private func waitForBoot(_ context: StepContext) async throws(ForgeError) {
     context.progress("booting")
+    context.prompter.reset(node.name)
     _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
   }
 }

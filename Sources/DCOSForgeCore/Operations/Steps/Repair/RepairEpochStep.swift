@@ -18,6 +18,8 @@ extension StepContext {
   func repairZooKeeper(_ repair: ZooKeeperRepair, on master: NodeSpec) async throws(ForgeError)
     -> String
   {
+    prompter.reset(master.name)
+    promptMasters()
     let result = try await run(.repairZooKeeper(repair), on: master, timeout: limits.quorum)
     let report = try MaintenanceReport(result, of: "repairing ZooKeeper", on: master.name)
     try await waitForMasters(

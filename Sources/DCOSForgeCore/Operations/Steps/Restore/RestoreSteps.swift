@@ -31,7 +31,9 @@ struct ResumeServicesStep: Step {
   let losses: [Loss]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    try await context.gate.incur(losses.filter { !$0.awaitsReturn }.map(\.key)) {
+    context.prompter.reset(master.name)
+    context.promptMasters()
+    return try await context.gate.incur(losses.filter { !$0.awaitsReturn }.map(\.key)) {
       () async throws(ForgeError) in
       .changed("services started" + (try await context.restore(.resume, on: master)))
     }
@@ -45,6 +47,7 @@ struct LoadDatabaseStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     do throws(ForgeError) {
       let master = context.spec.nodes(.master)[0]
+      context.promptMasters()
       return .changed("restored" + (try await context.restore(part, on: master)))
     } catch {
       // A failure to load the backup is marked as retryable, because the database may still be
@@ -66,6 +69,7 @@ struct RestoreMesosStep: Step {
       do throws(ForgeError) {
         return .done(try await context.mesos.settings())
       } catch {
+        context.promptMasters()
         return .pending("waiting for a leading Mesos master", error)
       }
     }

@@ -19,6 +19,8 @@ struct NodeUpgrade: Sendable {
   ) async throws(ForgeError) -> UpgradeReport {
     let task = NodeTask.upgrade(try request(context))
     let timeout = context.limits.install
+    context.prompter.reset(node.name)
+    context.promptMasters(and: [node])
     let result =
       try await showsProgress
       ? context.runWithProgress(task, on: node, timeout: timeout)

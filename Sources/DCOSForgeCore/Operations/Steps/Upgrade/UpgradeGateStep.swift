@@ -25,6 +25,7 @@ struct UpgradeGateStep: Step {
       }
       let health = await reader.read()
       guard health.verdict == .healthy else {
+        context.promptMasters(and: health.causes.compactMap { spec.node($0.node) })
         let node = health.firstCause?.node.description ?? spec.name
         var error = refusal(
           "unhealthy", health.summary, on: node, note: health.ignoreAdvice(except: [.marathon]))

@@ -3,7 +3,9 @@ import ForgeDCOS
 package import ForgeEngine
 package import ForgeHealth
 package import ForgeModel
+import ForgePlanning
 import ForgePorts
+import ForgeSteps
 import ForgeSupport
 
 /// A wait until a cluster reaches a given state of health.
@@ -18,13 +20,31 @@ package struct Wait: Sendable {
 
   private let reader: HealthReader
   /// Whether the caller holds the lease, so that nobody can install a node meanwhile.
-  var holdsLock = false
+  private var holdsLock: Bool { prompter != nil }
+  private var prompter: Prompter?
 
   /// Creates a wait in which each node has `deadline` to respond to one poll.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil
   ) {
     reader = HealthReader(spec, keys: keys, context: context, nodeTimeout: deadline)
+  }
+
+  /// Waits until a cluster is healthy whose VMs the caller has just booted, and prompts DC/OS
+  /// meanwhile. The caller must hold the lease.
+  func untilStarted(within timeout: Duration, seen: @escaping @Sendable (String) -> Void)
+    async throws(ForgeError) -> ClusterHealth
+  {
+    let spec = reader.spec
+    let situation = StartupPrompt.Situation(
+      masters: spec.nodes(.master).count, isNewEnsemble: false,
+      startsAllAgents: spec.nodes.allSatisfy { $0.existing == nil })
+    let prompter = Prompter(
+      spec, in: situation, forge: reader.context, connections: reader.connections)
+    var wait = self
+    wait.prompter = prompter
+    async let _ = prompter.run()
+    return try await wait.until(.healthy, within: timeout, seen: seen)
   }
 
   /// Polls until the goal is reached or, if `nodes` are given, until they are healthy. `seen`
@@ -65,6 +85,9 @@ package struct Wait: Sendable {
           guard let status = Self.unmetReason(goal, of: nodes, in: health) else {
             return .done(health)
           }
+          let starting = health.nodes.lazy.filter { !$0.state.isGood }
+          prompter?.promptMasters(
+            and: starting.compactMap { reader.spec.node($0.node) }, for: StepID(.health))
           if status != shown.status || context.clock.now.since(shown.at) >= .seconds(60) {
             shown = (status, context.clock.now)
             seen(status)

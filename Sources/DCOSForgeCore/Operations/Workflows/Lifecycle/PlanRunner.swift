@@ -169,10 +169,11 @@ struct PlanRunner: Sendable {
     let steps = StepRunner(
       prepared.plan, blueprint: prepared.blueprint, context: context,
       connections: prepared.connections, hosts: prepared.observed.hosts,
-      servedFiles: prepared.servedFiles, commit: commit)
+      domains: prepared.observed.domains, servedFiles: prepared.servedFiles, commit: commit)
     var report = await runSteps(
       of: prepared.plan, as: prepared.blueprint.journalName, cluster: spec.name,
-      within: spec.parallel(on: prepared.observed.hosts), closing: prepared.connections
+      within: spec.parallel(on: prepared.observed.hosts), closing: prepared.connections,
+      companion: steps.sendPrompts
     ) { (step, deadline) async throws(ForgeError) in
       try await steps.run(step, until: deadline)
     }
@@ -183,10 +184,12 @@ struct PlanRunner: Sendable {
 
   private func runSteps(
     of plan: Plan, as journalName: String, cluster: String, within limits: ParallelSpec,
-    closing connections: NodeConnections, perform: @escaping Engine.Performer
+    closing connections: NodeConnections, companion: @escaping @Sendable () async -> Void = {},
+    perform: @escaping Engine.Performer
   ) async -> RunReport {
     await connections.closing {
-      await Engine.run(plan, of: cluster, within: limits, as: journalName, context, perform)
+      await Engine.run(
+        plan, of: cluster, within: limits, as: journalName, context, companion: companion, perform)
     }
   }
 

@@ -75,9 +75,8 @@ package struct Snapshots: Sendable {
     var keys = wanted.keys
     // A restore that was resumed has given the nodes their host keys back by now.
     keys.missing = [:]
-    var wait = Wait(wanted.spec, keys: keys, context: context)
-    wait.holdsLock = true
-    return try await wait.until(.healthy, within: timeout, seen: seen)
+    return try await Wait(wanted.spec, keys: keys, context: context)
+      .untilStarted(within: timeout, seen: seen)
   }
 
   /// Deletes the snapshot, and abandons an unfinished restore of it.

@@ -1,6 +1,7 @@
 import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
+import ForgeSupport
 
 /// The ZooKeeper and Exhibitor reports of all masters in one polling round.
 package struct QuorumRound: Hashable, Sendable {
@@ -50,8 +51,9 @@ package enum QuorumEvaluation: Hashable, Sendable {
   /// An unverified quorum, with at least one reason and the most likely cause first.
   case notYet([Reason])
 
-  package init(_ round: QuorumRound, masters: [NodeSpec]) {
-    var evaluate = QuorumEvaluator(masters: masters)
+  /// Evaluates a round. With `acceptsLatent`, an Exhibitor need not have made its first poll.
+  package init(_ round: QuorumRound, masters: [NodeSpec], acceptsLatent: Bool = false) {
+    var evaluate = QuorumEvaluator(masters: masters, acceptsLatent: acceptsLatent)
     let reasons = evaluate.reasons(round)
     if reasons.isEmpty, let leader = evaluate.leader {
       self = .proved(leader: leader.name, evidence: evaluate.evidence(round, leader: leader))
@@ -78,26 +80,19 @@ package enum QuorumEvaluation: Hashable, Sendable {
   }
 }
 
-extension QuorumRound {
-  /// Returns the leader under which every master sees all servers serving, ignoring Exhibitor.
-  fileprivate func zooKeeperLeader(of masters: [NodeSpec]) -> NodeName? {
-    var leaders = Set<NodeName>()
-    for observer in masters {
-      guard let report = try? readings[observer.name]?.get() else { return nil }
-      let modes = masters.map { (name: $0.name, mode: report.servers[$0.address]?.mode) }
-      let leading = modes.filter { $0.mode != .follower }
-      guard leading.count == 1, leading[0].mode != nil else { return nil }
-      leaders.insert(leading[0].name)
-    }
-    return leaders.count == 1 ? leaders.first : nil
-  }
-}
-
 struct QuorumEvaluator {
   let masters: [NodeSpec]
+  let acceptsLatent: Bool
   private(set) var leader: NodeSpec?
 
-  init(masters: [NodeSpec]) { self.masters = masters }
+  init(masters: [NodeSpec], acceptsLatent: Bool = false) {
+    self.masters = masters
+    self.acceptsLatent = acceptsLatent
+  }
+
+  private func isExcused(_ server: ExhibitorResponse.Server) -> Bool {
+    acceptsLatent && server.code == 0
+  }
 
   mutating func reasons(_ round: QuorumRound) -> [QuorumEvaluation.Reason] {
     var reasons: [QuorumEvaluation.Reason] = []
@@ -187,7 +182,7 @@ struct QuorumEvaluator {
       return [(1, .init(observer.name, "Exhibitor lists \(seen), not the planned masters"))]
     }
     return servers.compactMap { server in
-      guard server.code != 3 else { return nil }
+      guard server.code != 3, !isExcused(server) else { return nil }
       let subject = masters.first { $0.address.description == server.hostname }
       return (
         1,
@@ -219,7 +214,8 @@ struct QuorumEvaluator {
       let said = masters.filter { master in
         servers.contains { $0.isLeader && $0.hostname == master.address.description }
       }
-      if said != seen {
+      let unpolled = servers.filter(isExcused).map(\.hostname)
+      if said != seen.filter({ !unpolled.contains($0.address.description) }) {
         reasons.append(
           .init(nil, "Exhibitor on \(observer.name) reports that \(Self.leading(said))"))
       }
@@ -249,60 +245,16 @@ struct QuorumEvaluator {
       else { return "\(master.name): no data" }
       return "\(master.name) (\(master.address)): ZooKeeper \(mode.rawValue), confirmed \(by)"
         + (zxid.isEmpty ? "" : ", zxid \(zxid)")
-        + "; Exhibitor: \(count) of \(count) serving, leader \(leader.name)"
+        + (reading.syncedFollowers.map { ", \($0.of("follower")) in sync" } ?? "")
+        + "; Exhibitor: \(summary(of: reading.exhibitor, leader: leader))"
     }
   }
-}
 
-/// A gate that opens when a run may stop waiting for the ZooKeeper quorum.
-///
-/// Enough consecutive rounds must verify the quorum, and ZooKeeper must keep its leader for a
-/// stability period, because a single round can catch an ensemble just before it falls apart. The
-/// period starts when ZooKeeper itself reports serving, which Exhibitor notices up to 30 s later.
-/// It is waived if all servers joined the ensemble long ago.
-package struct QuorumGate: Hashable, Sendable {
-  package enum State: Hashable, Sendable {
-    /// A closed gate, with the number of consecutive good rounds and the last round's problems.
-    case awaiting(good: Int, seen: [QuorumEvaluation.Reason])
-    /// An open gate, with each master's state in the last round.
-    case open(leader: NodeName, evidence: [String])
-  }
-
-  package let masters: [NodeSpec]
-  package let needed: Int
-  package private(set) var good = 0
-  /// The time for which all servers must have been serving under the same leader.
-  private let stability: Duration
-  private var leader: NodeName?
-  private var stableSince = Duration.zero
-
-  package init(masters: [NodeSpec], needed: Int = 3, stability: Duration = .seconds(10)) {
-    self.masters = masters
-    self.needed = needed
-    self.stability = stability
-  }
-
-  package mutating func feed(_ round: QuorumRound, readDuring time: ClosedRange<Duration>) -> State
-  {
-    let current = round.zooKeeperLeader(of: masters)
-    if current == nil || current != leader {
-      leader = current
-      stableSince = time.upperBound
-      good = 0
+  private func summary(of exhibitor: ExhibitorResponse, leader: NodeSpec) -> String {
+    let count = masters.count
+    guard case .servers(let servers) = exhibitor, servers.contains(where: isExcused) else {
+      return "\(count) of \(count) serving, leader \(leader.name)"
     }
-    switch QuorumEvaluation(round, masters: masters) {
-    case .notYet(let reasons):
-      good = 0
-      return .awaiting(good: 0, seen: reasons)
-    case .proved(let leader, let evidence):
-      good += 1
-      let isStable =
-        max(.zero, time.lowerBound - stableSince) >= stability
-        || round.readings.values.allSatisfy { (try? $0.get())?.isSettled == true }
-      guard good >= needed, isStable else {
-        return .awaiting(good: good, seen: [])
-      }
-      return .open(leader: leader, evidence: evidence)
-    }
+    return "lists all \(count), and has no restart pending"
   }
 }

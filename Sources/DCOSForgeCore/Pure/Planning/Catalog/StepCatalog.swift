@@ -341,7 +341,7 @@ package enum StepCatalog {
       limit: \.transfer,
       losses: [.detach, .interrupt]),
     StepRow(
-      .quorum, .once, stage: .quorum, retry: .hypervisor, typicalDuration: .seconds(80),
+      .quorum, .once, stage: .quorum, retry: .hypervisor, typicalDuration: .seconds(30),
       limit: \.quorum,
       changes: false,
       requires: [
@@ -419,7 +419,7 @@ package enum StepCatalog {
       requires: [.step(.reachable), .step(.disks), .step(.installAgent)],
       after: [.all(.reachable, of: .masters)]),
     StepRow(
-      .join, .each(.agents), stage: .agents, retry: .never, typicalDuration: .seconds(15),
+      .join, .each(.agents), stage: .agents, retry: .never, typicalDuration: .seconds(30),
       limit: \.join,
       changes: false,
       requires: [.step(.installAgent), .step(.recoverAgent)]),
@@ -497,8 +497,11 @@ package enum StepCatalog {
         .everything(but: [.layerBuilder, .preparedLayer, .trial, .eraseDisks, .finishPatch])
       ]),
     StepRow(
-      .trial, .once, stage: .health, retry: .hypervisor, typicalDuration: .seconds(6),
-      limit: { LimitSpec.trialLimit + $0.health }, changes: false, requires: [.step(.health)]),
+      .trial, .once, stage: .health, retry: .hypervisor, typicalDuration: .seconds(15),
+      limit: { (LimitSpec.trialLimit + $0.health) * 2 }, changes: false,
+      requires: [
+        .everything(but: [.layerBuilder, .preparedLayer, .health, .eraseDisks, .finishPatch])
+      ]),
     StepRow(
       .eraseDisks, .once, stage: .health, retry: .hypervisor, typicalDuration: .seconds(1),
       limit: { $0.boot + $0.transfer }, losses: [.erase],

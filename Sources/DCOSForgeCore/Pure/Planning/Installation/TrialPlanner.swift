@@ -11,7 +11,7 @@ struct TrialPlanner {
   let step: StepFactory
 
   /// The trial of the agents that this run installs, or that an earlier run left untested.
-  var steps: [PlannedStep] {
+  func steps(beside health: PlannedStep) -> [PlannedStep] {
     let checks: [HealthComponent] = [.taskLaunch, .marathon]
     guard request.command.canRunStep(.trial), !mayHavePendingRestore,
       !checks.contains(where: { spec.ignoredChecks.contains($0.rawValue) })
@@ -24,8 +24,8 @@ struct TrialPlanner {
     guard !agents.isEmpty else { return [] }
     var trial = step(
       .trial(agents: agents.map(\.node.name), excluded: uninspected),
-      reason: "verify that a task runs on each new agent")
-    trial.limit += LimitSpec.trialLimit * ((agents.count - 1) / LimitSpec.trialBatch)
+      reason: "verify that a task runs on each new agent", requires: health.requires)
+    trial.limit += LimitSpec.trialLimit * 2 * ((agents.count - 1) / LimitSpec.trialBatch)
     return [trial]
   }
 

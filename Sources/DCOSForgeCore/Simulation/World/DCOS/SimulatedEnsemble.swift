@@ -169,11 +169,9 @@ extension SimulatedWorld {
       ensemble.disconnected = []
       emit(.mesosLeader(nil))
     }
-    if ensemble.mesosLeader != nil {
-      fillMesosLogs()
-    } else if canElectMesos {
-      schedule(.mesosElection(round: ensemble.round), within: timings.mesosElection)
-    }
+    if ensemble.mesosLeader != nil { fillMesosLogs() }
+    scheduleMesosElection()
+    advanceStartups()
     guard isComplete else { return }
     if let index = faults.firstIndex(where: {
       if case .leaderFlaps(let times, _) = $0 { times > 0 } else { false }
@@ -193,6 +191,11 @@ extension SimulatedWorld {
     return ensemble.isComplete || holders >= ensemble.quorum
   }
 
+  mutating func scheduleMesosElection() {
+    guard ensemble.mesosLeader == nil, canElectMesos else { return }
+    schedule(.mesosElection(round: ensemble.round), within: timings.mesosElection)
+  }
+
   private mutating func fillMesosLogs() {
     for disk in ensemble.serving.compactMap(disk) { machines[disk]?.hasMesosLog = true }
   }
@@ -200,7 +203,11 @@ extension SimulatedWorld {
   mutating func electMesosMaster(round: Int) {
     guard round == ensemble.round, ensemble.mesosLeader == nil, canElectMesos else { return }
     let serving = ensemble.serving
-    let candidates = serving.filter { canWriteLog($0, replicas: serving) }
+    let running = serving.filter {
+      disk(at: $0).flatMap { machines[$0] }.map { hasPassed(.mesos, $0) } == true
+    }
+    guard !running.isEmpty else { return }
+    let candidates = running.filter { canWriteLog($0, replicas: serving) }
     guard !candidates.isEmpty else {
       // No master can reach a quorum of the replicated log, so each elected master exits after
       // `registry_fetch_timeout`, and another election follows.
@@ -224,6 +231,7 @@ extension SimulatedWorld {
       case .bootstrap, nil: break
       }
     }
+    advanceStartups()
   }
 
   mutating func register(_ disk: String) {
@@ -238,6 +246,7 @@ extension SimulatedWorld {
       node.installedRole?.isAgent == true, let leader = ensemble.mesosLeader,
       !ensemble.registered.contains(address), !node.isGone, !node.isFenced, !node.isHeld,
       !node.attributes.isIncompatible, node.failedMounts.isEmpty,
+      !node.startup.pending.contains(.mesos),
       !faults.contains(.neverRegisters(node.name))
     else { return }
     guard isOpen(address, leader, 5050), isOpen(leader, address, 5051) else {
@@ -277,6 +286,7 @@ extension SimulatedWorld {
     if view != node.exhibitorView {
       machines[disk]?.exhibitorView = view
       emit(.exhibitor(node.name, serving: view.count { $0.code == 3 }))
+      advanceStartup(disk)
     }
     schedule(.exhibitorPolls(started), after: exhibitorPeriod, disk: disk)
   }

@@ -171,6 +171,7 @@ extension SimulatedWorld {
     }
     if part == .resume || part == .cancel, node.installedRole != nil {
       machines[disk]?.dcosStarted = node.dcosStarted ?? now
+      beginStartup(disk)
       startExhibitor(disk)
     }
   }

@@ -178,6 +178,7 @@ extension SimulatedWorld {
       node.failedMounts.isEmpty
     else { return }
     if role != .master || !node.isFenced { machines[disk]?.dcosStarted = now }
+    beginStartup(disk)
     if role == .master {
       if !machines.values.contains(where: { $0.exists && $0.runsZooKeeper }) {
         ensemble.members = node.masters.sorted()
@@ -186,6 +187,7 @@ extension SimulatedWorld {
     } else {
       startAgent(disk)
     }
+    advanceStartup(disk)
   }
 
   /// Starts Exhibitor, and schedules the start of ZooKeeper. Exhibitor is "latent" until its first
@@ -198,33 +200,44 @@ extension SimulatedWorld {
     else { return }
     machines[disk]?.exhibitorStarted = now
     schedule(.zooKeeperStarts(now), after: exhibitorPeriod + delay, disk: disk)
+    sendDuePrompts(on: disk)
   }
 
+  /// Performs Exhibitor's first poll, which starts ZooKeeper unless a prompt has done so.
   mutating func startZooKeeper(_ disk: String, exhibitorStarted started: Moment) {
-    guard let node = machines[disk], node.exhibitorStarted == started, !node.runsZooKeeper else {
-      return
-    }
+    guard let node = machines[disk], node.exhibitorStarted == started else { return }
+    guard !node.runsZooKeeper else { return pollExhibitor(disk, started: started) }
     let view = exhibitorView
     machines[disk]?.exhibitorView = view
+    guard launchZooKeeper(disk) else {
+      return schedule(.zooKeeperStarts(started), after: .seconds(30), disk: disk)
+    }
+    // Exhibitor's polling interval does not start until the previous poll has finished, which adds
+    // up to half a second.
+    let pause = exhibitorPeriod...(exhibitorPeriod + .milliseconds(500))
+    schedule(.exhibitorPolls(started), within: pause, disk: disk)
+  }
+
+  /// Starts ZooKeeper, and returns whether it runs.
+  @discardableResult
+  mutating func launchZooKeeper(_ disk: String) -> Bool {
+    guard let node = machines[disk], !node.runsZooKeeper else { return true }
     guard !faults.contains(.zooKeeperCorrupt(node.name)), !node.data.hasTornEpoch else {
       journal.append(
         JournalLine(
           moment: now, node: node.name, unit: "dcos-exhibitor.service",
           text: "Unable to load database on disk"))
-      return schedule(.zooKeeperStarts(started), after: .seconds(30), disk: disk)
+      return false
     }
     machines[disk]?.runsZooKeeper = true
     if node.data.isEmpty { replaceEtcdMember(with: node) }
     violation = violation ?? emptyQuorumViolation
     machines[disk]?.electing = now
-    // Exhibitor's polling interval does not start until the previous poll has finished, which adds
-    // up to half a second.
-    let pause = exhibitorPeriod...(exhibitorPeriod + .milliseconds(500))
-    schedule(.exhibitorPolls(started), within: pause, disk: disk)
     membershipChanged()
     if ensemble.mesosLeader != nil {
       schedule(.settles, within: timings.settling, disk: disk)
     }
+    return true
   }
 
   /// Makes the other masters forget the etcd member that had a new master's address
@@ -245,6 +258,7 @@ extension SimulatedWorld {
 
   mutating func settle(_ disk: String) {
     guard let node = machines[disk], !faults.contains(.neverHealthy(node.name)) else { return }
-    machines[disk]?.isSettled = true
+    machines[disk]?.startup.isOtherwiseSettled = !node.startup.pending.isEmpty
+    if node.startup.pending.isEmpty { machines[disk]?.isSettled = true }
   }
 }

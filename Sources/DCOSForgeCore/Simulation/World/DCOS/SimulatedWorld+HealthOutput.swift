@@ -21,7 +21,10 @@ extension SimulatedWorld {
     let isSettled =
       masters.count > 1 && ensemble.completeSince.map { now.since($0) >= .seconds(30) } == true
     let view = QuorumView(
-      observer: .init(address: own?.description ?? "", settled: isSettled),
+      observer: .init(
+        address: own?.description ?? "", settled: isSettled,
+        isStatic: !faults.contains(.sharedExhibitorBackend),
+        followers: own.flatMap(mode) == .leader ? UInt8(clamping: ensemble.serving.count - 1) : nil),
       servers: masters.map { zooKeeper($0, from: node) },
       exhibitor: own == nil ? nil : exhibitor(node))
     return printed(view, \.text)

@@ -86,6 +86,10 @@ package enum Fault: Hashable, Sendable {
   case twoLeaders(lasting: Duration)
   /// An Exhibitor that wrongly reports one member as not serving after the first election.
   case exhibitorDisagrees(lasting: Duration)
+  /// Masters whose Exhibitors get their list of servers from a shared backend.
+  case sharedExhibitorBackend
+  /// A node on which every prompt is refused.
+  case promptsFail(NodeName)
   /// Repeated losses of the ZooKeeper leader, each once all members have served for `after`.
   case leaderFlaps(times: Int, after: Duration)
 }
@@ -130,6 +134,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case setUpDisks = "set-up-disks"
   case stepClock = "step-clock"
   case rerunUnits = "rerun-units"
+  case prompt
   case restartUnits = "restart-units"
   case repairZooKeeper = "repair-zookeeper"
   case repairMesos = "repair-mesos"
@@ -183,6 +188,7 @@ extension NodeTask {
     case .setUpDisks: .setUpDisks
     case .stepClock: .stepClock
     case .rerunUnits: .rerunUnits
+    case .prompt: .prompt
     case .restartUnits: .restartUnits
     case .repairZooKeeper: .repairZooKeeper
     case .repairMesos: .repairMesos

@@ -232,6 +232,6 @@ extension FaultPlan {
 extension TaskKind {
   fileprivate static let rebooting: [TaskKind] = [
     .awaitCloudInit, .facts, .configureTime, .prepare, .detectIP, .checksum, .generate, .serve,
-    .preflight, .stagePackages, .install, .readQuorum, .readHealth, .upgrade,
+    .preflight, .stagePackages, .install, .readQuorum, .readHealth, .upgrade, .prompt,
   ]
 }

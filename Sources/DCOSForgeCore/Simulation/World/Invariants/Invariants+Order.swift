@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -51,6 +52,16 @@ extension InvariantState {
       world.now.since(last) <= Self.maximumQuorumAge
     else { return "gate: the quorum gate opened although not every master was serving" }
     return nil
+  }
+
+  /// Returns a violation if Mesos-DNS is restarted although an agent has run since before this run.
+  func checkNoAppRuns(before prompt: StartupPrompt, _ world: SimulatedWorld) -> String? {
+    guard prompt.action == .restartMesosDNS, world.isRunAlive else { return nil }
+    let agent = world.nodes.first {
+      $0.installedRole?.isAgent == true && $0.isUp && $0.hasRegistered && $0.booted < runBegan
+        && $0.dcosStarted.map { $0 < runBegan } == true
+    }
+    return agent.map { "prompt: Mesos-DNS is restarted while \($0.name) may run apps" }
   }
 
   private func awaitsQuorumVerification(_ master: NodeSpec, _ world: SimulatedWorld) -> Bool {

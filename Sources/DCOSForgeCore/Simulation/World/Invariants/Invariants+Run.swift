@@ -22,11 +22,11 @@ extension InvariantState {
       guard running[id] == nil else { return nil }
       running[id] = RunningStep(began: event.elapsed, limit: limit)
       return checkConcurrencyLimits(world)
-    case .stepProgress(_, let detail, _): return secrets([detail])
+    case .stepProgress(_, let detail, _), .prompted(_, let detail): return secrets([detail])
     case .stepRetrying(_, let error, _): return secrets(error.texts)
     case .stepFinished(let id, let outcome):
       let step = running.removeValue(forKey: id)
-      if id.kind == .health, outcome.isGood { reportedHealthy = true }
+      if id.kind == .health, outcome.isGood { reportedHealthy = running[StepID(.trial)] == nil }
       if id.kind == .trial {
         reportedHealthy = outcome.isGood
         if outcome.isGood, outcome.warnings.isEmpty, let app = world.marathonApps.keys.min() {

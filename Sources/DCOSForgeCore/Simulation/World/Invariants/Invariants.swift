@@ -292,6 +292,8 @@ package struct InvariantState: Sendable {
         ?? checkLossAgreed(.interrupt, .tasks, of: node)
     case .changed(let node, _):
       return ownership(of: node, world) ?? (isChange ? checkChangeAllowed(node) : nil)
+    case .prompted(let node, let prompt):
+      return ownership(of: node, world) ?? checkNoAppRuns(before: prompt, world)
     case .dcos(let node, .installing):
       return ownership(of: node, world) ?? checkInstalledOnce(node, world)
         ?? (isChange ? checkChangeAllowed(node) : nil)

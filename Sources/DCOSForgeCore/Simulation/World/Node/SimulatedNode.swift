@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeLibvirtXML
 package import ForgeModel
 package import ForgeNodeProtocol
@@ -112,6 +113,10 @@ package struct SimulatedNode: Sendable {
   /// Whether every DC/OS component of the node's role is healthy.
   package internal(set) var isSettled = false
 
+  var startup = SimulatedStartup()
+  var promptScript: SimulatedPromptScript?
+  /// The prompts that have been sent, and have not taken effect yet.
+  var promptsInEffect: Set<StartupPrompt> = []
   /// The member states that the node's Exhibitor saw at its last poll.
   var exhibitorView: [SimulatedEnsemble.Member] = []
   /// The record of the DC/OS version and other installer inputs, one per line; nil on a fresh disk.
@@ -196,6 +201,7 @@ package struct SimulatedNode: Sendable {
     runsZooKeeper = false
     hasDeletedLog = false
     isSettled = false
+    startup.isOtherwiseSettled = false
   }
 
   /// What `print_restoring` prints.

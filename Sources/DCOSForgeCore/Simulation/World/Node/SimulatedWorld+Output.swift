@@ -72,6 +72,7 @@ extension SimulatedWorld {
     case .repairZooKeeper(let repair): return repairedZooKeeper(repair, node)
     case .repairMesos(let repair): return repairedMesos(repair, node)
     case .setAttributes, .rerunUnits: return Self.printed(MaintenanceReport(detail: "").text)
+    case .prompt: return printed(taskSchedule.prompts, PromptRecord.text)
     case .restartUnits: return Self.printed(MaintenanceReport(detail: "").text)
     case .lease: return Self.printed(MaintenanceReport(detail: node.lease?.line ?? "").text)
     case .describe: return description(of: node)

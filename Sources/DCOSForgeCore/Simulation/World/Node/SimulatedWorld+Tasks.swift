@@ -35,6 +35,7 @@ extension SimulatedWorld {
     case mount(DiskSetup)
     case stepClock
     case systemctl(String)
+    case endPromptScript
     case repairZooKeeper(ZooKeeperRepair)
     case authorize(String)
     case setting(Setting)
@@ -45,7 +46,7 @@ extension SimulatedWorld {
 
   /// A background process that a task can wait for.
   enum Waiting: Sendable {
-    case cloudInit, generation, installation, upgrade
+    case cloudInit, generation, installation, upgrade, promptScript
   }
 
   enum PlannedFault: Sendable {
@@ -64,6 +65,7 @@ extension SimulatedWorld {
     /// Mesos's response to the operator API call, which stays 503 unless the call is applied.
     var mesosAnswer: OperatorAnswer = (503, "")
     var marathonOutput = ""
+    var prompts: [PromptRecord] = []
     /// Whether the task waits for a background process that an earlier connection started.
     var hasJoined = false
     var preflight: [String] = []
@@ -83,6 +85,9 @@ extension SimulatedWorld {
     case .restartUnits(let units):
       let restartsDocker = units.contains(Preparation.dockerUnit)
       taskSchedule.steps = [.work(.seconds(3), restartsDocker ? .restartDocker : .nothing)]
+    case .prompt(let request):
+      startPromptScript(request, on: disk)
+      taskSchedule.steps = [.wait(.promptScript), .work(.zero, .endPromptScript)]
     case .awaitCloudInit: taskSchedule.steps = [.wait(.cloudInit)]
     case .configureTime(let settings):
       if node.time != settings {
@@ -337,6 +342,9 @@ extension SimulatedWorld {
     case .filter(let filter): load(filter, on: node)
     case .mount(let setup): mount(setup, on: disk)
     case .systemctl(let line): systemctl(line, on: disk)
+    case .endPromptScript:
+      taskSchedule.prompts = node.promptScript?.sent ?? []
+      machines[disk]?.promptScript = nil
     case .stepClock:
       faults.removeAll { $0 == .clockJumps(node.name) }
       change(.changed(node.name, "clock"))
@@ -386,6 +394,7 @@ extension SimulatedWorld {
     case .generation: node.generation?.ends
     case .installation: node.installation?.ends
     case .upgrade: node.upgrade?.ends
+    case .promptScript: node.promptScript.flatMap { $0.ends > now ? $0.ends : nil }
     }
   }
 

@@ -67,17 +67,17 @@ next_ended() {
   return 0
 }
 
-# ask_zookeeper ADDRESS [SECONDS]: sends `srvr`, as DC/OS does; waits at least SECONDS if the limit
-# allows. Exit statuses are those of python_socket.
+# ask_zookeeper ADDRESS [SECONDS [WORD]]: sends `srvr`, as DC/OS does, or WORD; waits at least
+# SECONDS if the limit allows. Exit statuses are those of python_socket.
 ask_zookeeper() {
   local line status=0 patience=$((limit > 15 ? limit / 3 : limit > 8 ? 5 : limit / 2 + 1))
   ((${2:-0} > limit || ${2:-0} < patience)) || patience=$2
   if ! bash_has_sockets; then
-    printf srvr | python_socket tcp "$1" 2181 "$patience"
+    printf %s "${3:-srvr}" | python_socket tcp "$1" 2181 "$patience"
     return
   fi
   exec 3<>"/dev/tcp/$1/2181" || return 1
-  printf srvr >&3
+  printf %s "${3:-srvr}" >&3
   while line='' && IFS= read_within "$patience" line <&3 || { status=$?; false; }; do
     printf '%s\n' "$line" || return 69
   done

@@ -26,6 +26,12 @@ package enum ZooKeeperResponse: Hashable, Sendable {
     if case .serving(let mode, _) = self { mode } else { nil }
   }
 
+  /// The upper half of the zxid, which each election increases. A new follower still reports 0.
+  package var epoch: UInt64? {
+    guard case .serving(_, let zxid) = self else { return nil }
+    return UInt64(zxid.dropFirst("0x".count), radix: 16).map { $0 >> 32 }
+  }
+
   package var observation: String {
     switch self {
     case .serving(let mode, _): mode.rawValue
@@ -145,6 +151,10 @@ package struct QuorumReport: Hashable, Sendable {
   package var exhibitor: ExhibitorResponse
   /// Whether the master's ZooKeeper last joined a leader at least 30 seconds ago.
   package var isSettled = false
+  /// Whether Exhibitor's list of servers is fixed, so that it never restarts ZooKeeper to change it.
+  package var hasStaticBackend = false
+  /// The number of followers that the master's ZooKeeper, if it leads, counts as synchronized.
+  package var syncedFollowers: Int?
 
   package struct ObserverRecord: Codable, Hashable, Sendable {
     static let kind = "observer"
@@ -152,10 +162,16 @@ package struct QuorumReport: Hashable, Sendable {
     /// The master's address, or empty if the node has none of the masters' addresses.
     package var address: String
     var settled: Bool?
+    var `static`: Bool?
+    var followers: UInt8?
 
-    package init(address: String, settled: Bool? = nil) {
+    package init(
+      address: String, settled: Bool? = nil, isStatic: Bool? = nil, followers: UInt8? = nil
+    ) {
       self.address = address
       self.settled = settled
+      self.static = isStatic
+      self.followers = followers
     }
   }
 
@@ -186,6 +202,8 @@ package struct QuorumReport: Hashable, Sendable {
       observer: IPv4Address(observer.address), servers: servers,
       exhibitor: exhibitor.map(ExhibitorResponse.init) ?? .failed("not queried"))
     isSettled = observer.settled == true
+    hasStaticBackend = observer.static == true
+    syncedFollowers = observer.followers.map(Int.init)
   }
 
   /// Returns the output that a node would print. `answer` is nil for a node that is not a master.

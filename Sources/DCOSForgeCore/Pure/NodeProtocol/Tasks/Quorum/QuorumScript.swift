@@ -6,7 +6,7 @@ extension NodeScript {
       [("masters", .list(masters.map(\.description)))],
       files: [
         PackageResources.capture_sh, PackageResources.sockets_sh, PackageResources.background_sh,
-        PackageResources.read_quorum_sh,
+        PackageResources.exhibitor_sh, PackageResources.read_quorum_sh,
       ])
   }
 }

@@ -5,6 +5,9 @@
 limit=8
 make_work_folder
 
+# Only a leader has this line.
+count_followers() { ask_zookeeper "$own" 0 mntr | grep -a -m 1 ^zk_synced_followers; }
+
 # The kernel's table of addresses; reading it starts no process.
 IFS= read -r -d '' addresses </proc/net/fib_trie
 own=''
@@ -17,6 +20,7 @@ done
 limit=15
 if [[ -n $own ]]; then
   start exhibitor fetch exhibitor 12 "http://$own:8181/exhibitor/v1/cluster/status"
+  limit=8 start followers count_followers
 fi
 while next_ended; do :; done
 
@@ -26,7 +30,11 @@ printf -v now '%(%s)T' -1
 if [[ -e $epoch_file ]] && joined=$(exec stat -c %Y "$epoch_file") && ((now - joined >= 30)); then
   settled=true
 fi
-json observer address "$own" settled: $settled
+static=false followers='' text=''
+! has_static_backend || static=true
+read_small "$work/followers" && [[ $text =~ zk_synced_followers.([0-9]{1,2})$'\n' ]] &&
+  followers=$((10#${BASH_REMATCH[1]}))
+json observer address "$own" settled: $settled static: $static followers: "$followers"
 for master in "${masters[@]}"; do
   if [[ ${outcome[$master]-} == 69 ]]; then
     tail_of "$work/$master.error"
