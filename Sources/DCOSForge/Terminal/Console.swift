@@ -107,14 +107,20 @@ struct Console {
   }
 
   /// Prints a part of a remote command's output in one piece. It is sanitized only on a terminal.
-  /// `isAlone` says that no other node's output can come in between.
-  func print(_ lines: OutputLines, isAlone: Bool) async {
+  /// `isAlone` says that no other node's output can come in between. Throws if nobody reads it.
+  func print(_ lines: OutputLines, isAlone: Bool) async throws(ForgeError) {
     await OutputQueue.standard.waitForCapacity()
     let descriptor = lines.isError ? STDERR_FILENO : STDOUT_FILENO
+    guard OutputQueue.standard.writeError(descriptor) != EPIPE else {
+      throw ForgeError(
+        .interrupted, "the command was stopped, because its output was closed",
+        on: "\(lines.node)", disposition: .final)
+    }
+    // No escape sequence includes a line feed, so one cannot swallow the next line's prefix.
     let bytes =
       isatty(descriptor) == 1
-      ? lines.completed { ArraySlice(TerminalText(bytes: Array($0)).content.utf8) }
-      : isAlone ? lines.prefixed : lines.completed()
+      ? Array(TerminalText(bytes: lines.completed).content.utf8)
+      : isAlone ? lines.prefixed : lines.completed
     OutputQueue.standard.write(bytes, to: descriptor)
   }
 

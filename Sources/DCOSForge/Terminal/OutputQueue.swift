@@ -36,7 +36,7 @@ final class OutputQueue: Sendable {
     }
     guard isTaken else { return }
     thread.async {
-      let fault = self.hasWriteError(descriptor) ? nil : Self.put(bytes, to: descriptor)
+      let fault = self.writeError(descriptor) ?? Self.put(bytes, to: descriptor)
       self.wrote(bytes.count, to: descriptor, fault)
     }
   }
@@ -74,9 +74,8 @@ final class OutputQueue: Sendable {
     return state.withLock { $0.faults[STDOUT_FILENO] ?? 0 }
   }
 
-  func hasWriteError(_ descriptor: Int32) -> Bool {
-    state.withLock { $0.faults[descriptor] != nil }
-  }
+  /// Returns the errno of the descriptor's first failed write.
+  func writeError(_ descriptor: Int32) -> Int32? { state.withLock { $0.faults[descriptor] } }
 
   private func wrote(_ count: Int, to descriptor: Int32, _ fault: Int32?) {
     let callers = state.withLock { state in

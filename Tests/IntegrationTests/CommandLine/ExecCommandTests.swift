@@ -59,6 +59,18 @@ import Testing
     }
 
     @Test(.needs(.virtualNetwork))
+    func execStopsAnEndlessCommandWhenItsOutputIsClosed() async throws {
+      try await withCluster(port: 22_025) { program in
+        let script = """
+          dcosforge exec --state-dir s --timeout 1m m1 -- yes 2>said | head -n 1 || echo $?
+          """
+        let result = try await program.runScriptWithToolOnPath(in: script)
+        #expect(result.standardOutput == "m1: y\n130\n")
+        #expect(try program.read("said").contains("its output was closed"))
+      }
+    }
+
+    @Test(.needs(.virtualNetwork))
     func execSanitizesNodeOutputOnTerminalButNotWhenRedirected() async throws {
       try await withCluster(port: 22_023) { program in
         let command =

@@ -80,8 +80,8 @@ struct ExecCommand: AsyncParsableCommand {
         Console.standard.printDocument(record)
         return results.map { $0.map(\.status) }
       }
-      return await exec.stream(line, on: nodes, timeout: timeout) { lines in
-        await Console.standard.print(lines, isAlone: nodes.count == 1)
+      return await exec.stream(line, on: nodes, timeout: timeout) { (lines) throws(ForgeError) in
+        try await Console.standard.print(lines, isAlone: nodes.count == 1)
       }
     }
     if !isJSON { report(nodes, results, in: session.spec) }

@@ -84,7 +84,7 @@ struct StatusCommand: AsyncParsableCommand {
       try await session.clock.sleep(for: watchInterval)
       await OutputQueue.standard.waitForCapacity()
       // Stop watching once standard output cannot be written.
-      guard !OutputQueue.standard.hasWriteError(STDOUT_FILENO) else { return false }
+      guard OutputQueue.standard.writeError(STDOUT_FILENO) == nil else { return false }
       guard !health.isHealthy else { return true }
       let keys = try session.current.keys
       needsKeys = keys.hosts.contains {

@@ -20,7 +20,12 @@ import Testing
     let parts = parts(of: "one\n\ntwo\r\nthr\ree\nfour", inChunksOf: size)
     let expected = Array("m1: one\nm1: \nm1: two\r\nm1: thr\ree\nm1: four".utf8)
     #expect(parts.flatMap(\.prefixed) == expected)
-    #expect(parts.flatMap { $0.completed() } == expected + [0x0A])
+    #expect(parts.flatMap(\.completed) == expected + [0x0A])
+  }
+
+  @Test func eachEmptyLineGainsTheNodesName() {
+    let parts = parts(of: String(repeating: "\n", count: 1000), inChunksOf: 1000)
+    #expect(parts.flatMap(\.prefixed) == Array(String(repeating: "m1: \n", count: 1000).utf8))
   }
 
   @Test func veryLongLineIsPassedOnEarlyAndIsSplitOnlyAmongOtherNodes() {
@@ -29,7 +34,7 @@ import Testing
     #expect(parts.count == 3)
     let isWhole = parts.flatMap(\.prefixed) == Array("m1: \(half)\(half)\nm1: end\n".utf8)
     let isSplit =
-      parts.flatMap { $0.completed() } == Array("m1: \(half)\nm1: \(half)\nm1: end\n".utf8)
+      parts.flatMap(\.completed) == Array("m1: \(half)\nm1: \(half)\nm1: end\n".utf8)
     #expect(isWhole && isSplit)
   }
 }

@@ -48,24 +48,27 @@ package struct Execute: Sendable {
 
   /// Runs the command, passes its output to `print`, and returns the results in the order of
   /// `nodes`. Several tasks call `print` concurrently, but each node's lines keep their order.
-  /// While `print` is suspended, the node's output is blocked and the timeout keeps running.
+  /// While `print` is suspended, the node's output is blocked and the timeout keeps running. If
+  /// it throws, that node's command is stopped.
   package func stream(
     _ command: String, on nodes: [NodeSpec], timeout: Duration,
-    print: @escaping @Sendable (OutputLines) async -> Void
+    print: @escaping @Sendable (OutputLines) async throws(ForgeError) -> Void
   ) async -> [Result<CommandResult.Status, ForgeError>] {
     await connections.visit(nodes, atOnce: atOnce) { (node) async throws(ForgeError) in
       let buffers = Locked([false, true].map { OutputLines.Buffer(node: node.name, isError: $0) })
-      let result = await streamed(command, on: node, timeout: timeout) { chunk in
+      let result = await streamed(command, on: node, timeout: timeout) {
+        (chunk) async throws(ForgeError) in
         let lines = buffers.withLock { buffers in
           switch chunk {
           case .standardOutput(let bytes): buffers[0].take(bytes)
           case .standardError(let bytes): buffers[1].take(bytes)
           }
         }
-        if let lines { await print(lines) }
+        if let lines { try await print(lines) }
       }
       for var buffer in buffers.withLock(\.self) {
-        if let lines = buffer.flush() { await print(lines) }
+        // The command has ended, so there is nothing left to stop.
+        if let lines = buffer.flush() { try? await print(lines) }
       }
       return try result.get()
     }
@@ -75,7 +78,7 @@ package struct Execute: Sendable {
   /// That deadline is well after the connection's own timeout for the command and its output.
   private func streamed(
     _ command: String, on node: NodeSpec, timeout: Duration,
-    output: @escaping @Sendable (OutputChunk) async -> Void
+    output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
   ) async -> Result<CommandResult.Status, ForgeError> {
     do throws(ForgeError) {
       _ = try await connections.connection(to: node)

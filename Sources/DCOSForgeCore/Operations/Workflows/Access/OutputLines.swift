@@ -1,4 +1,5 @@
 package import ForgeModel
+internal import Glibc
 
 /// A part of a remote command's output. It ends at the end of a line, unless that line is very long
 /// or the last.
@@ -11,29 +12,42 @@ package struct OutputLines: Sendable {
   var continuesLine = false
 
   /// The bytes with the node's name before each line, and no other change.
-  package var prefixed: [UInt8] {
-    let prefix = Array("\(node): ".utf8)
-    var result = continuesLine ? [] : prefix
-    var rest = bytes[...]
-    while let end = rest.dropLast().firstIndex(of: 0x0A) {
-      result += rest[...end]
-      result += prefix
-      rest = rest[(end + 1)...]
-    }
-    return result + rest
+  package var prefixed: [UInt8] { prefixing(bytes[...], skipsFirst: continuesLine) }
+
+  /// Complete lines, each with the node's name, so that the output of another node can follow.
+  package var completed: [UInt8] {
+    let lines = bytes.dropFirst(continuesLine && bytes.first == 0x0A ? 1 : 0)
+    var result = prefixing(lines, skipsFirst: false)
+    if bytes.last != 0x0A { result.append(0x0A) }
+    return result
   }
 
-  /// Returns complete lines, each with the node's name and as `filter` returns it, so that the
-  /// output of another node can follow.
-  package func completed(filter: (ArraySlice<UInt8>) -> ArraySlice<UInt8> = { $0 }) -> [UInt8] {
+  /// Copies through pointers, because appending to an array costs more than receiving a line.
+  private func prefixing(_ lines: ArraySlice<UInt8>, skipsFirst: Bool) -> [UInt8] {
     let prefix = Array("\(node): ".utf8)
-    let lines = bytes.split(separator: 0x0A, omittingEmptySubsequences: false)
-      .dropFirst(continuesLine && bytes.first == 0x0A ? 1 : 0).dropLast(bytes.last == 0x0A ? 1 : 0)
-    return lines.reduce(into: []) { result, line in
-      result += prefix
-      result += filter(line)
-      result.append(0x0A)
+    return unsafe lines.withUnsafeBytes { source in
+      let room = unsafe source.count + (Self.newlines(in: source) + 1) * prefix.count
+      return unsafe [UInt8](unsafeUninitializedCapacity: room) { result, count in
+        guard let target = result.baseAddress, var line = source.baseAddress else { return }
+        let end = unsafe line + source.count
+        while unsafe line < end {
+          if count > 0 || !skipsFirst {
+            unsafe memcpy(target + count, prefix, prefix.count)
+            count += prefix.count
+          }
+          let newline = unsafe UnsafeRawPointer(memchr(line, 0x0A, end - line))
+          let length = unsafe (newline.map { unsafe $0 + 1 } ?? end) - line
+          unsafe memcpy(target + count, line, length)
+          count += length
+          unsafe line += length
+        }
+      }
     }
+  }
+
+  /// Counts without a branch or an overflow check, so that the compiler uses vector instructions.
+  private static func newlines(in bytes: UnsafeRawBufferPointer) -> Int {
+    unsafe bytes.reduce(0) { $0 &+ ($1 == 0x0A ? 1 : 0) }
   }
 }
 
