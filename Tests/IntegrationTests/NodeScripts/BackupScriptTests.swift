@@ -155,6 +155,9 @@ import Testing
     ("ln apps.json $s/snapshot.9; keep", "is not a regular file"),
     ("mkfifo $s/snapshot.9; keep", "is not a regular file"),
     ("ln -s x etc/link; keep", "is a symbolic link"),
+    ("keep -P --hard-dereference $PWD/iam.sql", "is outside the archive"),
+    ("keep -P --hard-dereference ../x/iam.sql", "contains '..'"),
+    ("keep --listed-incremental=../index", "unexpected member: d"),
     ("keep --hard-dereference ./iam.sql", "is in it twice"), ("rm -r $l; pack", "is missing"),
     (": >iam.sql; pack", "is empty"), ("flip etcd.db 9000; pack", "hash mismatch"),
     ("truncate -s 4096 etcd.db; pack", "hash mismatch"),
@@ -186,6 +189,25 @@ import Testing
   @Test(arguments: ["truncate -s 17G big; keep -S", "seq 10001 | xargs touch; keep"])
   func archiveWithTooLargeOrTooManyEntriesIsRejected(change: String) async throws {
     #expect(try await refusal(after: change)?.summary == "exceeds the limits of a backup")
+  }
+
+  @Test func membersStayApartEvenIfTheirContentLooksLikeTheListing() async throws {
+    let line = #"-rw------- 0/0 3 2026-01-01 00:00 "./other""# + "\n"
+    let path = try await box.archive()
+    try await box.shell(
+      """
+      mkdir x x/d; cd x; printf %s '\(line)' >line; : >empty; printf end >open; seq 100000 >long
+      : >last; tar -czf \(path) line empty d open long last
+      """)
+    var sizes: [String: Int] = [:]
+    var ended: [String] = []
+    try await Tarball(path: path).read { _ in
+    } _: { member, piece, isLast in
+      sizes[member.name, default: 0] += piece.count
+      if isLast { ended.append(member.name) }
+    }
+    #expect(ended == ["line", "empty", "open", "long", "last"])
+    #expect(ended.map { sizes[$0] } == [line.count, 0, 3, 588_895, 0])
   }
 
   @Test func intactDatabasesInDamagedArchiveCanStillBeRead() async throws {

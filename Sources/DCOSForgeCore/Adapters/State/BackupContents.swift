@@ -28,11 +28,7 @@ final class BackupContents {
   private var hash = SHA256()
 
   init(of archive: Tarball) async throws(ForgeError) {
-    var files: [Tarball.Member] = []
-    try await archive.list { (member) throws(ForgeError) in
-      try add(member, of: archive)
-      if member.type == "-" { files.append(member) }
-    }
+    try await archive.read({ (member) throws(ForgeError) in try add(member, of: archive) }, read)
     // Archives from dcosforge at commit 52b4c04 have no manifest, and may contain symbolic links
     // among DC/OS's settings.
     let link = members.values.filter { $0.type == "l" }.map(\.name).sorted().first { name in
@@ -40,7 +36,6 @@ final class BackupContents {
       return members["MANIFEST.json"] != nil || !isSetting
     }
     if let link { throw archive.corrupt("\(link.shortened(to: 200)) is a symbolic link") }
-    try await archive.read(files, read)
   }
 
   private func add(_ member: Tarball.Member, of archive: Tarball) throws(ForgeError) {
@@ -66,7 +61,7 @@ final class BackupContents {
   }
 
   private func read(_ file: Tarball.Member, _ piece: ArraySlice<UInt8>, isLast: Bool) {
-    hash.update(Array(piece).span)
+    hash.update(piece.span)
     if let part = ZooKeeperData.File(file.name) {
       zooKeeper.read(piece, of: part, isLast: isLast)
     } else if file.name == "etcd.db" {

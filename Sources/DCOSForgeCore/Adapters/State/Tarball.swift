@@ -25,52 +25,52 @@ struct Tarball {
     return unsafe pread(descriptor, &magic, 5, 257) == 5 && magic.elementsEqual("ustar".utf8)
   }
 
-  func list(_ each: (Member) throws(ForgeError) -> Void) async throws(ForgeError) {
-    var pending: [UInt8] = []
-    try await run(["-tv", "--numeric-owner", "--quoting-style=c"]) { (piece) throws(ForgeError) in
-      let lines = (pending + piece).split(separator: 10, omittingEmptySubsequences: false)
-      pending = Array(lines.last ?? [])
-      guard pending.count < 1 << 16 else { throw corrupt("a member's name is too long") }
-      for line in lines.dropLast() { try each(try member(String(decoding: line, as: UTF8.self))) }
-    }
-  }
-
   /// Parses a line of tar's listing, such as `-rw------- 0/0 37 2026-01-01 00:00 "./name"`.
   private func member(_ line: String) throws(ForgeError) -> Member {
     let words = line.split(separator: " ")
     let quoted = line.split(separator: "\"")
     guard let type = line.first, words.count > 3, quoted.count > 1,
       // For a device, tar prints the major and minor numbers instead of a size.
-      let size = type == "-" ? Int64(words[2]) : 0
+      let size = "bc".contains(type) ? 0 : Int64(words[2]),
+      // The content of anything but a file would be taken for the next lines.
+      size == 0 || size > 0 && type == "-"
     else { throw corrupt("unexpected member: \(line.shortened(to: 200))") }
     let name = quoted[1].trimmingPrefix("./")
     return Member(type: type, size: size, name: String(name.dropLast(name.hasSuffix("/") ? 1 : 0)))
   }
 
-  /// Passes the contents of the regular files to `each` in chunks, with at least one chunk per
-  /// file. `files` must list exactly the archive's regular files, in order.
+  /// Unpacks the archive once. Each member goes to `begin`, before any of its content is read. The
+  /// content of a regular file then goes to `each`, in at least one chunk.
   func read(
-    _ files: [Member], _ each: (Member, ArraySlice<UInt8>, _ isLast: Bool) -> Void
+    _ begin: (Member) throws(ForgeError) -> Void,
+    _ each: (Member, ArraySlice<UInt8>, _ isLast: Bool) -> Void
   ) async throws(ForgeError) {
-    var files = files[...]
-    var offset = Int64(0)
-    func take(_ piece: [UInt8]) throws(ForgeError) {
+    var line: [UInt8] = []
+    var file: (member: Member, left: Int64)?
+    // tar flushes a member's line before it writes the content (`print_header` in its list.c).
+    let listing = ["-vv", "--index-file=/dev/stdout", "--numeric-owner", "--quoting-style=c"]
+    try await run(["-xO", "--record-size=64K"] + listing) { (piece) throws(ForgeError) in
       var rest = piece[...]
-      while let file = files.first, !rest.isEmpty || file.size == 0 {
-        let part = rest.prefix(Int(file.size - offset))
-        rest = rest.dropFirst(part.count)
-        offset = offset + Int64(part.count)
-        each(file, part, offset == file.size)
-        if offset == file.size {
-          files = files.dropFirst()
-          offset = 0
+      while !rest.isEmpty || file?.left == 0 {
+        if let (member, left) = file {
+          let part = rest.prefix(Int(left))
+          rest = rest.dropFirst(part.count)
+          file = part.count == left ? nil : (member, left - Int64(part.count))
+          each(member, part, file == nil)
+          continue
         }
+        let end = rest.firstIndex(of: 0x0A)
+        line += rest[..<(end ?? rest.endIndex)]
+        guard line.count < 1 << 16 else { throw corrupt("a member's name is too long") }
+        guard let end else { return }
+        rest = rest[(end + 1)...]
+        let member = try member(String(decoding: line, as: UTF8.self))
+        line = []
+        try begin(member)
+        if member.type == "-" { file = (member, member.size) }
       }
-      guard rest.isEmpty else { throw corrupt("it changed while it was read") }
     }
-    try await run(["-xO"], take)
-    try take([])
-    guard files.isEmpty else { throw corrupt("it changed while it was read") }
+    guard file == nil, line.isEmpty else { throw corrupt("a member is shorter than its size") }
   }
 
   private func run(
