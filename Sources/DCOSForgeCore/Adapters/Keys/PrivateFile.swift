@@ -11,21 +11,42 @@ package enum PrivateFile {
   package static func write(
     _ content: some Sequence<UInt8>, to path: String, replacing: Bool = true
   ) throws(ForgeError) {
-    let target = FilePath(path)
-    let directory = target.removingLastComponent()
-    let temporary = directory.appending(
-      ".\(target.lastComponent?.string ?? "key").\(UInt64.random(in: .min ... .max))")
-    let bytes = Array(content)
-    let code = unsafe ckeys_replace_file(
-      path, temporary.string, directory.isEmpty ? "." : directory.string, bytes, bytes.count,
-      replacing)
-    guard code == 0 else {
-      if let full = diskFull(code, "a private file cannot be written", path) { throw full }
-      throw ForgeError(
-        .configuration, "a private file cannot be written", on: path,
-        observed: Errno(rawValue: code).description,
-        next: [.external(.changeArguments, "check that the directory exists and is writable")])
+    try write([(path, Array(content))], replacing: replacing)
+  }
+
+  /// Writes files in the same way, but the disk takes them together. All are open at once.
+  package static func write(
+    _ files: [(path: String, content: [UInt8])], replacing: Bool = true
+  ) throws(ForgeError) {
+    var begun: [(descriptor: Int32, temporary: String, path: String)] = []
+    defer { for file in begun { _ = unsafe (close(file.descriptor), unlink(file.temporary)) } }
+    var directories: Set<String> = []
+    for (path, content) in files {
+      let target = FilePath(path)
+      let directory = target.removingLastComponent()
+      directories.insert(directory.isEmpty ? "." : directory.string)
+      let temporary = directory.appending(
+        ".\(target.lastComponent?.string ?? "key").\(UInt64.random(in: .min ... .max))"
+      ).string
+      var descriptor: Int32 = -1
+      let code = unsafe ckeys_begin_file(temporary, content, content.count, &descriptor)
+      if descriptor >= 0 { begun.append((descriptor, temporary, path)) }
+      try checkWrite(code, of: path)
     }
+    while !begun.isEmpty {
+      let (descriptor, temporary, path) = begun.removeFirst()
+      try checkWrite(unsafe ckeys_finish_file(descriptor, temporary, path, replacing), of: path)
+    }
+    for path in directories { try checkWrite(unsafe ckeys_sync_folder(path), of: path) }
+  }
+
+  private static func checkWrite(_ code: Int32, of path: String) throws(ForgeError) {
+    guard code != 0 else { return }
+    if let full = diskFull(code, "a private file cannot be written", path) { throw full }
+    throw ForgeError(
+      .configuration, "a private file cannot be written", on: path,
+      observed: Errno(rawValue: code).description,
+      next: [.external(.changeArguments, "check that the directory exists and is writable")])
   }
 
   private static func diskFull(_ code: Int32, _ summary: String, _ path: String) -> ForgeError? {

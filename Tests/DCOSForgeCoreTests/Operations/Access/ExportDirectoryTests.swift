@@ -41,6 +41,23 @@ import Testing
     #expect(web.contains("Grüße 日本語 😀"))
   }
 
+  @Test(arguments: [31, 32, 33, 70]) func exportWritesEveryFileOfEveryBatch(count: Int) throws {
+    let apps = (0..<count).map { #"{"id":"/a\#($0)"}"# }.joined(separator: ",")
+    try export(WorkloadSamples.workloads(apps: #"{"apps":[\#(apps)]}"#))
+    let expected = (0..<count).map { "apps/a\($0).json" }.sorted()
+    #expect(try entries().filter { $0.hasPrefix("apps/") } == expected)
+  }
+
+  @Test func failedExportLeavesNoTemporaryFile() throws {
+    try FileManager.default.createDirectory(
+      atPath: path + "/apps/kafka.json", withIntermediateDirectories: true)
+    let error = #expect(throws: ForgeError.self) {
+      try export(WorkloadSamples.workloads(), force: true)
+    }
+    #expect(error?.subject == path + "/apps/kafka.json")
+    #expect(try entries() == ["apps", "apps/kafka.json"])
+  }
+
   @Test func existingExportIsReplacedOnlyWithForce() throws {
     try export(WorkloadSamples.workloads())
     try Data().write(to: URL(filePath: path + "/apps/notes.txt"))

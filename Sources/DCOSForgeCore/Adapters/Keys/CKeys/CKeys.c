@@ -20,10 +20,10 @@ static int write_all(int fd, const uint8_t *bytes, size_t count) {
     bytes += written;
     count -= (size_t)written;
   }
-  return fsync(fd) ? errno : 0;
+  return 0;
 }
 
-static int sync_folder(const char *path) {
+int ckeys_sync_folder(const char *path) {
   int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return errno;
   int number = fsync(fd) ? errno : 0;
@@ -31,17 +31,21 @@ static int sync_folder(const char *path) {
   return number;
 }
 
-int ckeys_replace_file(const char *path, const char *temporary, const char *folder,
-                       const uint8_t *bytes, size_t count, bool replaces) {
-  int fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd < 0) return errno;
-  int number = write_all(fd, bytes, count);
+int ckeys_begin_file(const char *temporary, const uint8_t *bytes, size_t count, int *fd) {
+  *fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+  if (*fd < 0) return errno;
+  int number = write_all(*fd, bytes, count);
+  // Only a hint: without it, the file system would commit its journal once for each file.
+  (void)sync_file_range(*fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+  return number;
+}
+
+int ckeys_finish_file(int fd, const char *temporary, const char *path, bool replaces) {
+  int number = fsync(fd) ? errno : 0;
   if (close(fd) && !number) number = errno;
   if (!number && (replaces ? rename(temporary, path) : link(temporary, path))) number = errno;
   if (number || !replaces) unlink(temporary);
-  if (!replaces && number == EEXIST) number = 0;
-  if (!number) number = sync_folder(folder);
-  return number;
+  return !replaces && number == EEXIST ? 0 : number;
 }
 
 static int distrust(const struct stat *status, mode_t kind, unsigned forbidden) {

@@ -9,6 +9,9 @@ import SystemPackage
 
 /// The local directory to which `export` writes.
 package struct ExportDirectory: Sendable {
+  /// The number of files that are synced together: half of the 64 that a command can always open.
+  private static let batchSize = 32
+
   package let path: String
 
   package init(_ path: String, force: Bool) throws(ForgeError) {
@@ -32,11 +35,9 @@ package struct ExportDirectory: Sendable {
   @discardableResult
   package func write(_ workloads: Workloads) throws(ForgeError) -> [String] {
     var copies: [String] = []
-    func keep(_ file: String, unlessItIs text: String?) throws(ForgeError) {
-      guard Self.fileType(of: file) == .typeRegular else { return }
-      if let copy = try NumberedCopy.keep(file, unlessItIs: text.map { Array($0.utf8) }) {
-        copies.append(copy)
-      }
+    func keep(_ file: String, unlessItIs content: [UInt8]?) throws(ForgeError) {
+      guard Self.fileType(of: file) == S_IFREG else { return }
+      if let copy = try NumberedCopy.keep(file, unlessItIs: content) { copies.append(copy) }
     }
     try Self.create(path)
     for kind in Workload.Kind.allCases where workloads.failures[kind] == nil {
@@ -44,7 +45,7 @@ package struct ExportDirectory: Sendable {
       try Self.create(directory)
       // A symbolic link would cause secrets to be written, and files to be removed, outside the
       // export directory.
-      guard Self.fileType(of: directory) == .typeDirectory else {
+      guard Self.fileType(of: directory) == S_IFDIR else {
         throw Self.failure(directory, "symlink or wrong file type")
       }
       guard unsafe chmod(directory, 0o700) == 0 else {
@@ -52,15 +53,21 @@ package struct ExportDirectory: Sendable {
       }
       let names = try Self.names(in: directory)
       var stale = Set(names.filter { $0.hasSuffix(".json") }.map { "\(directory)/\($0)" })
+      var batch: [(path: String, content: [UInt8])] = []
       for workload in workloads.definitions where workload.kind == kind {
         let file = "\(path)/\(workload.path)"
         guard let text = try? workload.content.prettyJSON() else {
           throw ForgeError(.internalFault, "cannot encode the definition", on: file)
         }
-        try keep(file, unlessItIs: text + "\n")
-        try PrivateFile.write((text + "\n").utf8, to: file)
+        let content = Array((text + "\n").utf8)
+        try keep(file, unlessItIs: content)
         stale.remove(file)
+        batch.append((file, content))
+        guard batch.count == Self.batchSize else { continue }
+        try PrivateFile.write(batch)
+        batch = []
       }
+      try PrivateFile.write(batch)
       for file in stale.sorted() {
         try keep(file, unlessItIs: nil)
         guard unsafe unlink(file) == 0 else {
@@ -84,8 +91,9 @@ package struct ExportDirectory: Sendable {
     return names
   }
 
-  private static func fileType(of path: String) -> FileAttributeType? {
-    (try? FileManager.default.attributesOfItem(atPath: path))?[.type] as? FileAttributeType
+  private static func fileType(of path: String) -> mode_t? {
+    var status = stat()
+    return unsafe lstat(path, &status) == 0 ? status.st_mode & S_IFMT : nil
   }
 
   private static func failure(_ path: String, _ observed: String) -> ForgeError {

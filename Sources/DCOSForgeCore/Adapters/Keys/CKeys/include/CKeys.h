@@ -7,10 +7,15 @@
 
 #define CKEYS_MUST_USE __attribute__((warn_unused_result))
 
-// Writes `path` atomically with mode 0600, by way of the file `temporary`, and syncs it and its
-// directory `folder`. Unless `replaces` is true, an existing file stays, which is not an error.
-CKEYS_MUST_USE int ckeys_replace_file(const char *path, const char *temporary, const char *folder,
-                                      const uint8_t *bytes, size_t count, bool replaces);
+// Creates the file `temporary` with mode 0600, and starts writing it to the disk. `fd` is negative
+// unless it was created.
+CKEYS_MUST_USE int ckeys_begin_file(const char *temporary, const uint8_t *bytes, size_t count,
+                                    int *fd);
+// Syncs and closes that file, and moves it to `path` atomically, or else removes it. Unless
+// `replaces` is true, an existing file stays, which is not an error.
+CKEYS_MUST_USE int ckeys_finish_file(int fd, const char *temporary, const char *path,
+                                     bool replaces);
+CKEYS_MUST_USE int ckeys_sync_folder(const char *path);
 // The reasons not to trust a file or directory, as in OpenSSH. They are negative, unlike an errno.
 enum {
   // It is a symbolic link, or otherwise not the expected regular file or directory.
