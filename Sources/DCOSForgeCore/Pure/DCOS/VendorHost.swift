@@ -13,8 +13,10 @@ package enum VendorHost: String, CaseIterable, Sendable {
   /// Returns the vendor hosts in a URL or command line, with or without a scheme. A hostname inside
   /// a URL's path is ignored, because mirrors keep the original name there.
   package static func named(in text: String) -> [VendorHost] {
+    // Each of these hostnames has two dots, which most texts lack.
+    guard text.utf8.count(where: { $0 == UInt8(ascii: ".") }) >= 2 else { return [] }
     let slash = UInt8(ascii: "/")
-    let words = text.lowercased().utf8.split { !wordBytes.contains($0) }
+    let words = text.lowercased().utf8.split { !isInWord($0) }
     return words.compactMap { word -> VendorHost? in
       let rest = word.dropFirst(word.starts(with: [slash, slash]) ? 2 : 0)
       let host = rest.prefix(while: { $0 != slash })
@@ -22,5 +24,10 @@ package enum VendorHost: String, CaseIterable, Sendable {
     }
   }
 
-  private static let wordBytes = Set("abcdefghijklmnopqrstuvwxyz0123456789.-_/".utf8)
+  private static func isInWord(_ byte: UInt8) -> Bool {
+    switch Unicode.Scalar(byte) {
+    case "a"..."z", "0"..."9", ".", "-", "_", "/": true
+    default: false
+    }
+  }
 }

@@ -1,7 +1,7 @@
 import FoundationEssentials
 
 /// Any JSON value. An object keeps the order of its members until it is encoded.
-package indirect enum JSONValue: Hashable, Sendable {
+package enum JSONValue: Hashable, Sendable {
   package struct Member: Hashable, Sendable {
     package var name: String
     package var value: JSONValue
@@ -35,6 +35,15 @@ package indirect enum JSONValue: Hashable, Sendable {
 }
 
 extension JSONValue: Codable {
+  /// A member's name. Keyed containers are faster than a dictionary's own `Codable` methods.
+  private struct Key: CodingKey {
+    let stringValue: String
+    var intValue: Int? { nil }
+
+    init(stringValue: String) { self.stringValue = stringValue }
+    init?(intValue: Int) { nil }
+  }
+
   /// Decodes any JSON value, and sorts the members of each object by name.
   package init(from decoder: any Decoder) throws {
     let single = try decoder.singleValueContainer()
@@ -42,14 +51,18 @@ extension JSONValue: Codable {
     // attempt throws an error.
     if let text = try? single.decode(String.self) {
       self = .string(text)
-    } else if let object = try? single.decode([String: JSONValue].self) {
-      self = .object(object.sorted { $0.key < $1.key }.map(Member.init))
+    } else if let object = try? decoder.container(keyedBy: Key.self) {
+      let keys = object.allKeys.sorted { $0.stringValue < $1.stringValue }
+      self = .object(
+        try keys.map {
+          Member(name: $0.stringValue, value: try object.decode(Self.self, forKey: $0))
+        })
     } else if single.decodeNil() {
       self = .null
-    } else if let truth = try? single.decode(Bool.self) {
-      self = .boolean(truth)
     } else if let number = try? single.decode(Int.self) {
       self = .integer(number)
+    } else if let truth = try? single.decode(Bool.self) {
+      self = .boolean(truth)
     } else if let number = try? single.decode(Double.self) {
       self = .number(number)
     } else {
@@ -66,7 +79,14 @@ extension JSONValue: Codable {
     case .null: try Int?.none.encode(to: encoder)
     case .array(let items): try items.encode(to: encoder)
     case .object(let members):
-      try Dictionary(members.map { ($0.name, $0.value) }) { $1 }.encode(to: encoder)
+      var object = encoder.container(keyedBy: Key.self)
+      for member in members {
+        let key = Key(stringValue: member.name)
+        switch member.value {
+        case .string(let text): try object.encode(text, forKey: key)
+        case let value: try object.encode(value, forKey: key)
+        }
+      }
     }
   }
 }
