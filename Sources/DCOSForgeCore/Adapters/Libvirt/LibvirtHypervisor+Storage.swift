@@ -438,14 +438,16 @@ extension LibvirtHypervisor {
     try stream.finish()
   }
 
-  /// The number of bytes between an upload's checks for cancellation.
-  private static var uploadChunk: Int { 1 << 20 }
+  /// The bytes in one message, as in `virStreamSendAll`. libvirt allocates each message anew, and
+  /// for a larger one, the C library would take fresh pages from the kernel every time.
+  private static var uploadChunk: Int { 262_120 }
 }
 
 private final class SourceReader {
   private let file: FileDescriptor?
   private let path: String
   private var rest: ArraySlice<UInt8>
+  private var buffer: [UInt8] = []
 
   init(_ source: ByteSource) throws(ForgeError) {
     switch source {
@@ -472,7 +474,7 @@ private final class SourceReader {
       defer { rest = rest.dropFirst(count) }
       return rest.prefix(count)
     }
-    var buffer = [UInt8](repeating: 0, count: count)
+    if buffer.count != count { buffer = [UInt8](repeating: 0, count: count) }
     let result = unsafe buffer.withUnsafeMutableBytes { room in
       Result { try unsafe file.read(into: room) }
     }
