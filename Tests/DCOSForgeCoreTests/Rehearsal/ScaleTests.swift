@@ -39,7 +39,7 @@ import Testing
       let calls = cluster.state.calls
       #expect(calls["define-domain"] == count)
       let lists = (calls["domains"] ?? 0) + (calls["pool-contents"] ?? 0)
-      #expect(lists < 45 + count / 5, "\(calls)")
+      #expect(lists < 50 + count / 5, "\(calls)")
     }
   }
 

@@ -40,7 +40,7 @@ import Testing
 
   private static let exhibitor = "/var/stub/answers/127.0.0.1:8181_exhibitor_v1_cluster_"
   private static let summary = "/var/stub/answers/127.0.0.1:5050_master_state-summary"
-  private static let snapshot = "/var/lib/dcos/exhibitor/zookeeper/snapshot/version-2/snapshot.1"
+  private static let log = "/var/lib/dcos/exhibitor/zookeeper/transactions/version-2/log.1"
 
   /// A prompt, how to make it due, and the ways in which its conditions can fail.
   struct Case: Sendable, CustomTestStringConvertible {
@@ -64,7 +64,7 @@ import Testing
         "echo EXHIBITOR_BACKEND=ZK >/opt/mesosphere/etc/exhibitor",
         #"sed -i 's/"state":0/"state":1/' \#(exhibitor)state"#,
         #"sed -i 's/"restarts":true/"restarts":false/' \#(exhibitor)state"#,
-        "rm \(exhibitor)state", "echo 26000 >/var/stub/age", "rm \(snapshot)", "rm /usr/bin/ss",
+        "rm \(exhibitor)state", "echo 26000 >/var/stub/age", "rm \(log)", "rm /usr/bin/ss",
         set("exhibitor.service", "deactivating stop-sigterm"),
       ]),
     Case(
@@ -79,9 +79,9 @@ import Testing
       ]),
     Case(
       unit: "gen-resolvconf", action: .rewriteResolvConf,
-      setup: "echo nameserver 198.51.100.3 >/etc/resolv.conf", call: "restart",
+      setup: "echo nameserver 10.1.1.1 >/etc/resolv.conf", call: "restart",
       spoilers: [
-        "printf 'nameserver 198.51.100.%s\\n' 1 2 3 >/etc/resolv.conf", "echo 0 >/var/stub/records",
+        "echo nameserver 198.51.100.3 >/etc/resolv.conf", "echo 0 >/var/stub/records",
         "ip address delete 198.51.100.2/32 dev lo", set("gen-resolvconf.timer", "inactive dead"),
       ]),
     Case(
@@ -106,7 +106,7 @@ import Testing
     let files = [
       "/var/stub/states": (units + ["dcos-gen-resolvconf.timer"]).map { $0 + " active running\n" }
         .joined() + "dcos-gen-resolvconf.service inactive dead\n",
-      "/var/stub/age": "0", "/var/stub/records": "1", Self.snapshot: "",
+      "/var/stub/age": "0", "/var/stub/records": "1", Self.log: "",
       "/opt/mesosphere/etc/exhibitor": "EXHIBITOR_BACKEND=STATIC\n",
       "/etc/hosts": "127.0.0.1 ready.spartan\n127.0.0.1 leader.mesos\n",
       "/etc/nsswitch.conf": "hosts: files\n",

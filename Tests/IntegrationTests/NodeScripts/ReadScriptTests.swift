@@ -85,6 +85,21 @@ import Testing
     #expect(error?.observed.contains("ImportError") == true)
   }
 
+  @Test(arguments: [("STATIC", "localhost"), ("ZK", "localhost"), ("STATIC", "other")])
+  func quorumScriptReportsAStaticBackendOnlyIfExhibitorCanReachZooKeeper(
+    backend: String, name: String
+  ) async throws {
+    try sandbox.node.write("opt/mesosphere/etc/exhibitor", "EXHIBITOR_BACKEND=\(backend)\n")
+    try sandbox.node.write("etc/hosts", "10.1.1.49 \(name)\n")
+    let answer = "Mode: leader\nzk_server_state\tleader\nzk_synced_followers\t2\n"
+    let result = try await sandbox.node.run(
+      NodeTask.readQuorum(masters: [master.address]).script,
+      before: sandbox.start("zookeeper", "10.1.1.49:2181", answer))
+    let reading = try QuorumReport(result, on: master.name)
+    #expect(reading.hasStaticBackend == (backend == "STATIC" && name == "localhost"))
+    #expect(reading.syncedFollowers == (name == "localhost" ? 2 : nil))
+  }
+
   @Test func quorumScriptSkipsExhibitorOnNodeWhoseAddressIsNotInMasterList() async throws {
     let result = try await sandbox.node.run(
       NodeTask.readQuorum(masters: [Samples.address("10.1.1.4")]).script)

@@ -10,7 +10,7 @@ extension InstallSandbox {
   /// causes a redirect. Like Cosmos, the server requires the exact media type for `/capabilities`.
   /// Like Mesos, it echoes the `jsonp` parameter of `/version`, after TEXT seconds if given.
   ///
-  /// `zookeeper ADDRESS:PORT [TEXT]` responds to `srvr` with TEXT, or stays silent without one.
+  /// `zookeeper ADDRESS:PORT [TEXT]` responds to `srvr` and `mntr` with TEXT, or else stays silent.
   ///
   /// `reset ADDRESS:PORT` resets each connection.
   static let server = #"""
@@ -52,7 +52,7 @@ extension InstallSandbox {
             if kind == "reset":
                 self.request.recv(1)  # closing with unread bytes sends RST
                 self.request.close()
-            elif self.request.recv(4) == b"srvr":
+            elif self.request.recv(4) in (b"srvr", b"mntr"):
                 if len(sys.argv) > 3:
                     self.request.sendall(sys.argv[3].encode())
                 else:

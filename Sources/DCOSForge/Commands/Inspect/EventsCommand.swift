@@ -10,7 +10,7 @@ struct EventsCommand: AsyncParsableCommand {
     commandName: "events",
     abstract: "Print the events of a run; -f follows a run in progress.",
     discussion: """
-      Progress messages are limited to one per step per minute; -v shows all of them. -o json \
+      -v also shows the progress messages and the prompts to DC/OS. -o json \
       prints the journal records, one per line.
       Examples:
         dcosforge events
@@ -36,13 +36,13 @@ struct EventsCommand: AsyncParsableCommand {
       filter: verbosity.verbose ? nil : PlainFilter(opened.spec), output: session.output)
     let isLast = (chosen.run ?? history.runs.count) == history.runs.count
     let keepsFollowing = follow && isLast && history.isHeld
-    var last = history.runs.last?.events.last
+    var last = history.runs.last?.events.lastOfRun
     // A run appears in the journal only once it has a plan. When following a run that is still
     // planning, do not print the events of the previous run.
     if !keepsFollowing || last?.isRunFinished == false {
       let run = try history.run(chosen.run)
       printer.show(run.events)
-      last = run.events.last
+      last = run.events.lastOfRun
     }
     if keepsFollowing { last = try await followJournal(&reader, opened, &printer) ?? last }
     if last?.isRunFinished == false {
@@ -62,7 +62,7 @@ struct EventsCommand: AsyncParsableCommand {
       let isHeld = opened.stateDirectory.isHeld
       let events = try reader.next()
       printer.show(events)
-      last = events.last ?? last
+      last = events.lastOfRun ?? last
       if !isHeld { return last }
       await OutputQueue.standard.waitForCapacity()
       try await opened.clock.sleep(for: Self.interval)

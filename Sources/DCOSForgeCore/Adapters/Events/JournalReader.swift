@@ -73,8 +73,11 @@ package struct PastRun: Sendable {
 
   /// The exit status, or nil if the run was killed or is still in progress.
   package var status: ExitStatus? {
-    // A snapshot's prompts come after its run.
-    let last = events.last { if case .prompted = $0.kind { false } else { true } }
-    return if case .runFinished(let status, _)? = last?.kind { status } else { nil }
+    if case .runFinished(let status, _)? = events.lastOfRun?.kind { status } else { nil }
   }
+}
+
+extension [Event] {
+  /// The last event that is not a prompt, because a snapshot's prompts come after its run's end.
+  package var lastOfRun: Event? { last { if case .prompted = $0.kind { false } else { true } } }
 }

@@ -87,35 +87,49 @@ package final class Prompter: Sendable {
   }
 
   private func watch(_ node: NodeSpec) async {
+    // A node that has just needed a prompt stays watched, which bridges the gap between two steps.
+    var isStarting = false
     // Logging in is left to the steps, which know whether the node is booting or being replaced.
-    while let left = remainingPrompts(of: node, canSend: await connections.isOpen(node.name)) {
+    while let left = remainingPrompts(
+      of: node, isStarting: isStarting, canSend: await connections.isOpen(node.name))
+    {
       let began = forge.clock.now
       let result = try? await connections.run(
         .prompt(PromptRequest(left, masters: masters.map(\.address))), on: node,
         timeout: PromptRequest.duration + connections.queryTimeout)
-      let records = result.map(PromptRecord.all) ?? []
-      var hasWorked = forge.clock.now.since(began) > PromptRequest.duration / 2
-      for prompt in left {
-        guard let record = records.first(where: { $0.describes(prompt) }) else { continue }
-        state.withLock { $0.nodes[node.name]?.sent[prompt, default: 0] += 1 }
-        hasWorked = true
-        let error = record.reason
-        let detail = error.isEmpty ? prompt.summary : "\(prompt.summary), which failed: \(error)"
-        forge.emit(.prompted(node.name, detail: detail))
-        forge.nudge.send(at: forge.clock.now)
-      }
-      if result?.succeeded != true || !hasWorked {
+      isStarting = record(result.map(PromptRecord.all) ?? [], among: left, on: node.name)
+      let hasWatched = forge.clock.now.since(began) > PromptRequest.duration / 2
+      if result?.succeeded != true || !(isStarting || hasWatched) {
         state.withLock { $0.nodes[node.name]?.failures += 1 }
       }
     }
   }
 
+  /// Counts and reports the prompts that the node has sent, and returns whether there were any.
+  private func record(_ records: [PromptRecord], among asked: [StartupPrompt], on node: NodeName)
+    -> Bool
+  {
+    let sent = asked.compactMap { prompt in
+      records.first { $0.describes(prompt) }.map { (prompt: prompt, error: $0.reason) }
+    }
+    for (prompt, error) in sent {
+      state.withLock { $0.nodes[node]?.sent[prompt, default: 0] += 1 }
+      let detail = error.isEmpty ? prompt.summary : "\(prompt.summary), which failed: \(error)"
+      forge.emit(.prompted(node, detail: detail))
+    }
+    if !sent.isEmpty { forge.nudge.send(at: forge.clock.now) }
+    return !sent.isEmpty
+  }
+
   /// Returns the prompts that may still be sent, or ends the node's watch and returns nil.
-  private func remainingPrompts(of spec: NodeSpec, canSend: Bool) -> [StartupPrompt]? {
+  private func remainingPrompts(of spec: NodeSpec, isStarting: Bool, canSend: Bool)
+    -> [StartupPrompt]?
+  {
     state.withLock { state in
       let node = state.nodes[spec.name, default: Node()]
       let left = prompts[spec.role, default: []].filter { node.sent[$0, default: 0] < $0.limit }
-      guard canSend, node.waiters > 0, node.failures < Self.maxFailures, !left.isEmpty,
+      guard canSend, node.waiters > 0 || isStarting, node.failures < Self.maxFailures,
+        !left.isEmpty,
         !forge.stop.isRaised, !Task.isCancelled
       else {
         state.nodes[spec.name]?.isWatched = false

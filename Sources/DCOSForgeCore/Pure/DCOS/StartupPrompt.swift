@@ -84,7 +84,7 @@ extension StartupPrompt {
   }
 
   /// Units that are never woken. A start of etcd or CockroachDB may register a member, Exhibitor
-  /// may have a shared backend, and nothing waits for the periodic jobs.
+  /// may have a shared backend, and the other two are jobs whose work must not be hurried.
   private static let neverWoken = Set(
     ["exhibitor", "etcd", "cockroach", "cockroachdb-config-change", "docker-gc"].map {
       "dcos-\($0).service"

@@ -76,6 +76,19 @@ import Testing
     #expect(try trial(in: bench.up()).outcome == .unchanged("passed on 3 of 3 agents"))
   }
 
+  @Test mutating func trialWaitsForTheHealthCheckWhileAnOldAgentHasNotRegistered() throws {
+    try bench.up().check()
+    bench.cluster.plant(.neverRegisters(agents[0].name))
+    let disk = try bench.node("lxb001").disk
+    bench.cluster.change { $0.reboot(disk) }
+    try bench.idle(seconds: 120)
+    bench.spec.nodes.append(
+      NodeSpec(name: Samples.name("lxb004"), role: .agent, address: Samples.address("10.1.1.16")))
+    bench = Bench(bench.cluster, spec: bench.spec)
+    #expect(try bench.up().firstFailure?.subject == "lxb001")
+    #expect(tested == ["lxb001", "lxb002", "lxb003"])
+  }
+
   @Test func trialBesideAFailingHealthCheckIsSkippedAndCountsForNoAgent() throws {
     bench.cluster.plant(.neverHealthy(agents[0].name))
     let report = try bench.up()

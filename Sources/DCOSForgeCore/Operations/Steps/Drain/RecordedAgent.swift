@@ -69,6 +69,7 @@ struct RecordedAgent {
     var round = 0
     return try await context.wait(timeout: timeout("")) { () -> PollResult<Answer> in
       let master = context.mesos.master(inRound: round)
+      if round > 0 { context.promptMasters() }
       round += 1
       do throws(ForgeError) {
         let list = try await context.mesos.agents(via: master, id: id)

@@ -48,10 +48,10 @@ struct TrialStep: Step {
     forge.stop = healthOutcome.stop
     var runner = TrialRunner(
       context.spec, for: .up, context: forge, connections: context.connections)
-    var results: [TrialResult]
+    var results: [TrialResult] = []
     let verified: Moment
     do throws(ForgeError) {
-      results = try await runner.run(on: agents).filter { $0.outcome == .passed }
+      if await isEveryAgentListed(context) { results = try await runner.run(on: agents) }
       verified = try await waitForHealth(context)
     } catch {
       guard case .failure(let cause)? = healthOutcome.value, cause.category != .interrupted else {
@@ -59,10 +59,15 @@ struct TrialStep: Step {
       }
       return .skipped(because: StepID(.health), cause.description)
     }
-    let passed = Set(results.map(\.node))
-    if passed.count < agents.count {
-      runner = TrialRunner(context.spec, for: .up, context: forge, connections: context.connections)
-      results += try await runner.run(on: agents.filter { !passed.contains($0.name) })
+    var warnings: [String] = []
+    // A trial that went on long after the health check has had its time on a healthy cluster.
+    if results.isEmpty || context.now.since(verified) <= Self.healthVerdictLifetime {
+      let early = results.filter { $0.outcome == .failed }
+      warnings = Self.lines(early).map { "a first trial task failed on \($0)" }
+      results.removeAll { $0.outcome != .passed }
+      let passed = Set(results.map(\.node))
+      let rest = agents.filter { !passed.contains($0.name) }
+      if !rest.isEmpty { results += try await runner.run(on: rest) }
     }
     let failed = results.filter { $0.outcome == .failed }
     if failed.isEmpty, context.now.since(verified) > Self.healthVerdictLifetime {
@@ -79,13 +84,24 @@ struct TrialStep: Step {
         note: "\(dcosforge: "diagnose --trial") repeats the trial", code: .tasksFailToStart)
     }
     let untested = results.filter { $0.outcome == .notTested }
-    var warnings = Self.lines(untested).map { "trial task not tested on \($0)" }
+    warnings += Self.lines(untested).map { "trial task not tested on \($0)" }
     if !runner.hasDeletedAllApps {
       warnings.append("a master deletes the trial apps once Marathon responds")
     }
     return .unchanged(
       "passed on \(results.count - untested.count) of \(results.count.of("agent"))",
       warnings: warnings)
+  }
+
+  /// Returns whether the leader knows all persistent volumes. Until it does, the trial cannot tell
+  /// whether its app could make Marathon destroy some.
+  private func isEveryAgentListed(_ context: StepContext) async -> Bool {
+    guard let list = try? await context.mesos.agents(via: context.mesos.master(inRound: 0)),
+      list.awaited.isEmpty
+    else { return false }
+    return context.spec.nodes.allSatisfy {
+      !$0.role.isAgent || !list.agents(at: $0.address).isEmpty
+    }
   }
 
   private func waitForHealth(_ context: StepContext) async throws(ForgeError) -> Moment {

@@ -21,9 +21,10 @@ struct InstallStep: Step {
     {
       try await AgentMaintenance(agent: node).hold(context)
     }
-    // In DC/OS 2.2, the installer does not end until ZooKeeper listens.
+    // The installer does not end until each unit's first start has, which for Exhibitor in DC/OS 2.2
+    // is when ZooKeeper listens.
     context.prompter.reset(node.name)
-    if node.role == .master { context.promptMasters() }
+    context.promptMasters(and: [node])
     let result = try await context.runWithProgress(
       .install(installation), on: node, timeout: context.limits.install)
     let report = try InstallReport(result, for: installation, on: node.name)

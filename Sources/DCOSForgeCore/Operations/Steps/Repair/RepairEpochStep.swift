@@ -18,9 +18,8 @@ extension StepContext {
   func repairZooKeeper(_ repair: ZooKeeperRepair, on master: NodeSpec) async throws(ForgeError)
     -> String
   {
-    prompter.reset(master.name)
-    promptMasters()
     let result = try await run(.repairZooKeeper(repair), on: master, timeout: limits.quorum)
+    prompter.reset(master.name)
     let report = try MaintenanceReport(result, of: "repairing ZooKeeper", on: master.name)
     try await waitForMasters(
       failure: "ZooKeeper did not start", on: master.name.description, note: report.detail,

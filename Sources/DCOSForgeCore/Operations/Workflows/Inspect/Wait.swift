@@ -75,10 +75,16 @@ package struct Wait: Sendable {
     // A short wait polls at a fixed interval, as pausing for as long as a slow reading took would
     // end it early.
     let isShort = deadline.since(shown.at) < .seconds(60)
+    let interval: PollInterval =
+      if prompter != nil {
+        .backoff(from: .milliseconds(500), upTo: .seconds(5))
+      } else {
+        isShort ? .fixed(.seconds(3)) : .atLeast(.seconds(3))
+      }
     return try await reader.connections.closing { () async throws(ForgeError) in
       var watch = FaultWatch(reader.spec, connections: reader.connections, clock: context.clock)
       return try await context.poll(
-        until: deadline, every: isShort ? .fixed(.seconds(3)) : .atLeast(.seconds(3)),
+        until: deadline, every: interval,
         { () async throws(ForgeError) in
           let health = await reader.read()
           guard !Task.isCancelled else { throw .stopped }

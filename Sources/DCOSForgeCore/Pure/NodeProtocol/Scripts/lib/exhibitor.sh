@@ -1,6 +1,4 @@
 # shellcheck shell=bash
-# Reads Exhibitor's settings.
-
 # has_static_backend: whether its list of servers is fixed (`start_exhibitor.py`).
 has_static_backend() {
   local text=''

@@ -57,11 +57,13 @@ listens() {
   [[ $listeners == *":$1 "* ]]
 }
 
+# shellcheck disable=SC2016 # the inner shell expands them
+accepts() { timeout 1 bash -c ': <>"/dev/tcp/$0/$1"' "$1" "$2"; }
+
 master_listens() {
   local master
   for master in "${masters[@]}"; do
-    # shellcheck disable=SC2016 # the inner shell expands them
-    timeout 1 bash -c ': <>"/dev/tcp/$0/$1"' "$master" "$1" && return 0
+    ! accepts "$master" "$1" || return 0
   done
   return 1
 }
@@ -89,21 +91,24 @@ exhibitor_is_latent() {
   [[ $started =~ ^[1-9][0-9]*$ ]] && ((uptime - started / 1000 < 25000))
 }
 
+# ZooKeeper 3.4 writes its first snapshot only after 50,000 transactions.
 has_data_or_peers_serve() {
-  local files=(/var/lib/dcos/exhibitor/zookeeper/snapshot/version-2/snapshot.*) master serving=0
-  [[ ! -e ${files[0]} ]] || return 0
+  local data=/var/lib/dcos/exhibitor/zookeeper file master serving=0
+  for file in "$data"/snapshot/version-2/snapshot.* "$data"/transactions/version-2/log.*; do
+    [[ ! -e $file ]] || return 0
+  done
   for master in "${masters[@]}"; do
-    ! holds "zookeeper_serves=$master" || serving=$((serving + 1))
+    ! { accepts "$master" 2181 && zookeeper_serves "$master"; } || serving=$((serving + 1))
   done
   ((serving == ${#masters[@]} - 1))
 }
 
 # The rule of `wait` in dcos_internal_utils/exhibitor.py, up to DC/OS 2.1.0.
 exhibitor_reports() {
-  local serving leaders mark=$'\1'
+  local serving leaders
   get_json "$exhibitor/status" || return 1
-  serving=${REPLY//\"code\":3/$mark} leaders=${REPLY//\"isLeader\":true/$mark}
-  serving=${serving//[!$mark]/} leaders=${leaders//[!$mark]/}
+  serving=${REPLY//\"code\":3/@} leaders=${REPLY//\"isLeader\":true/@}
+  serving=${serving//[!@]/} leaders=${leaders//[!@]/}
   ((${#serving} >= $1 && ${#leaders} == 1))
 }
 
@@ -120,12 +125,9 @@ forwarder_answers() {
 }
 
 bypasses_forwarder() {
-  local text='' address
+  local text=''
   IFS= read -r -d '' text </etc/resolv.conf
-  for address in "${forwarders[@]}"; do
-    [[ $text == *"nameserver $address"* ]] || return 0
-  done
-  return 1
+  [[ $text != *'nameserver 198.51.100.'* ]]
 }
 
 resolves() { is_active dcos-net.service && ! bypasses_forwarder && timeout 1 getent ahostsv4 "$1"; }

@@ -5,8 +5,10 @@
 limit=8
 make_work_folder
 
-# Only a leader has this line.
-count_followers() { ask_zookeeper "$own" 0 mntr | grep -a -m 1 ^zk_synced_followers; }
+# Exhibitor asks under the name localhost (`Checker.java`), and kills a server that it cannot reach.
+ask_as_exhibitor() {
+  ask_zookeeper localhost 0 mntr | grep -aE '^zk_(server_state|synced_followers)\s'
+}
 
 # The kernel's table of addresses; reading it starts no process.
 IFS= read -r -d '' addresses </proc/net/fib_trie
@@ -20,7 +22,7 @@ done
 limit=15
 if [[ -n $own ]]; then
   start exhibitor fetch exhibitor 12 "http://$own:8181/exhibitor/v1/cluster/status"
-  limit=8 start followers count_followers
+  limit=8 start own ask_as_exhibitor
 fi
 while next_ended; do :; done
 
@@ -31,9 +33,9 @@ if [[ -e $epoch_file ]] && joined=$(exec stat -c %Y "$epoch_file") && ((now - jo
   settled=true
 fi
 static=false followers='' text=''
-! has_static_backend || static=true
-read_small "$work/followers" && [[ $text =~ zk_synced_followers.([0-9]{1,2})$'\n' ]] &&
-  followers=$((10#${BASH_REMATCH[1]}))
+read_small "$work/own"
+[[ $text == *zk_server_state* ]] && has_static_backend && static=true
+[[ ! $text =~ zk_synced_followers.([0-9]{1,2})$'\n' ]] || followers=$((10#${BASH_REMATCH[1]}))
 json observer address "$own" settled: $settled static: $static followers: "$followers"
 for master in "${masters[@]}"; do
   if [[ ${outcome[$master]-} == 69 ]]; then
