@@ -10,7 +10,7 @@ import ForgeWorkflows
 
 extension Session {
   func estimate(_ plan: Plan) -> RunEstimate? {
-    try? stateDirectory.history().estimate(plan, of: spec)
+    try? stateDirectory.estimate(plan, of: spec)
   }
 
   /// Writes the HTML report, by default into the state directory, and returns its path.
@@ -30,8 +30,8 @@ extension Session {
   func saveReport(of command: Command, _ status: ExitStatus, _ health: ClusterHealth?) async
     -> String?
   {
-    let hasChanged = ((try? stateDirectory.history())?.runs.last?.changes ?? 0) > 0
-    let isUpWithChanges = status == .success && command == .up && hasChanged
+    let isUpWithChanges =
+      status == .success && command == .up && (try? stateDirectory.lastRun())?.changes ?? 0 > 0
     guard status.shouldCollectEvidence || isUpWithChanges else { return nil }
     // With several hypervisors, read the health again, because the run's own health check does not
     // assess the effect of losing a hypervisor.

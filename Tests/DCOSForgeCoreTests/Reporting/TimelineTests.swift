@@ -85,6 +85,25 @@ import Testing
     #expect(try reader.next().isEmpty)
   }
 
+  @Test func lastRunsAreFoundWithoutParsingTheEarlierOnes() throws {
+    func run(_ command: String, steps: Int) -> [String] {
+      let kinds: [Event.Kind] = [
+        .runStarted(command: command, cluster: "c", steps: steps),
+        .runFinished(.success, elapsed: .zero),
+      ]
+      return kinds.map { EventRecord(Event(elapsed: .zero, wallMilliseconds: 0, kind: $0)).json }
+    }
+    let recent = run("up", steps: 1) + [""] + run("stop", steps: 0) + run("start", steps: 1)
+    let scratch = try Scratch()
+    var reader = try Self.journal(run("wipe", steps: 1) + ["{\"torn"] + recent, in: scratch)
+    var again = reader
+    let runs = try reader.lastRuns(2) { $0.planned > 0 }
+    #expect(runs.map(\.command) == ["up", "start"] && runs.allSatisfy { $0.status == .success })
+    #expect(reader.unreadable == 0)
+    #expect(try again.lastRuns(9) { _ in true }.map(\.command) == ["wipe", "up", "stop", "start"])
+    #expect(again.unreadable == 1)
+  }
+
   @Test func unfinishedRunCountsAsKilledUnlessItStillHoldsTheLock() throws {
     let (_, events) = try Self.up()
     let half = Array(events.prefix(events.count / 2))

@@ -17,6 +17,36 @@ package struct JournalReader: Sendable {
 
   /// Returns the events in the complete lines that were written since the last call.
   package mutating func next() throws(ForgeError) -> [Event] {
+    let lines = try nextLines().split(separator: UInt8(ascii: "\n"))
+    let events = lines.compactMap { Event(line: $0) }
+    unreadable += lines.count - events.count
+    return events
+  }
+
+  /// Returns the last `count` runs that are `wanted`, and parses no line before them. The runs are
+  /// therefore not numbered: each has number 1.
+  package mutating func lastRuns(
+    _ count: Int, where wanted: (PastRun) -> Bool
+  ) throws(ForgeError) -> [PastRun] {
+    var rest = try nextLines().dropLast()
+    var runs: [PastRun] = []
+    var events: [Event] = []
+    while runs.count < count, !rest.isEmpty {
+      let start = rest.lastIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? rest.startIndex
+      defer { rest = rest[..<start].dropLast() }
+      guard let event = Event(line: rest[start...]) else {
+        if start < rest.endIndex { unreadable += 1 }
+        continue
+      }
+      events.append(event)
+      guard case .runStarted = event.kind else { continue }
+      runs += PastRun.runs(in: events.reversed()).filter(wanted)
+      events = []
+    }
+    return runs.reversed()
+  }
+
+  private mutating func nextLines() throws(ForgeError) -> ArraySlice<UInt8> {
     guard let (file, size) = try PrivateFile.open(path, for: .reading) else { return [] }
     defer { try? file.close() }
     let start = offset ?? max(0, size - Int64(Self.limit))
@@ -34,10 +64,7 @@ package struct JournalReader: Sendable {
     // If the start of the file was skipped, drop the partial first line.
     let partialLength = skipsStart ? bytes.prefix { $0 != UInt8(ascii: "\n") }.count : 0
     offset = start + Int64(end) + 1
-    let lines = bytes[...end].dropFirst(partialLength).split(separator: UInt8(ascii: "\n"))
-    let events = lines.compactMap { Event(line: $0) }
-    unreadable += lines.count - events.count
-    return events
+    return bytes[...end].dropFirst(partialLength)
   }
 }
 

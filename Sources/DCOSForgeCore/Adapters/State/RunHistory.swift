@@ -51,17 +51,21 @@ package struct RunHistory: Sendable {
   }
 }
 
-extension RunHistory {
+extension StateDirectory {
   /// The number of recent runs that predict a run's duration. Older ones may be another cluster's.
   private static let estimateRunCount = 10
 
-  package func estimate(_ plan: Plan, of spec: ClusterSpec) -> RunEstimate? {
-    let past = runs.filter { $0.status != nil && $0.planned > 0 }.suffix(Self.estimateRunCount)
+  package func estimate(_ plan: Plan, of spec: ClusterSpec) throws(ForgeError) -> RunEstimate? {
+    var reader = JournalReader(path: journalPath)
+    let past = try reader.lastRuns(Self.estimateRunCount) { $0.status != nil && $0.planned > 0 }
     return RunEstimate(plan, of: spec, from: past.map(\.records))
   }
-}
 
-extension StateDirectory {
+  package func lastRun() throws(ForgeError) -> PastRun? {
+    var reader = JournalReader(path: journalPath)
+    return try reader.lastRuns(1) { _ in true }.last
+  }
+
   /// Reads the journal, which must have a safe owner and permissions.
   package func history() throws(ForgeError) -> RunHistory {
     var reader = JournalReader(path: journalPath)
