@@ -19,6 +19,7 @@ from typing import Any
 
 from measuring import DCOSFORGE, Cost, said
 from up import enter_lab
+from up_cases import chosen
 
 MASTER, AGENT = "lxzk01", "lxb001"
 NODES = ["lxcm02", MASTER, AGENT]
@@ -239,7 +240,7 @@ def versions() -> list[str]:
 def cases(only: str) -> Iterator[tuple[str, Pair]]:
     """Prepares and gives the cases whose title has that text."""
     os.environ["DCOSFORGE_LAB_SIZE"] = "tiny"
-    enter_lab("small")
+    enter_lab(chosen("small"))
     with tempfile.TemporaryDirectory() as path:
         work = Work(pathlib.Path(path))
         kinds: list[tuple[str, int, Callable[[int], Pair]]] = [
