@@ -4,7 +4,7 @@ enum UnusedRule {
   /// The names that only the compiler or a library uses, each with its user.
   static let usedElsewhere = [
     "callAsFunction": "the compiler", "appendInterpolation": "the compiler",
-    "checkIsolated": "the concurrency runtime",
+    "checkIsolated": "the concurrency runtime", "intValue": "CodingKey",
     "unownedExecutor": "the concurrency runtime", "validate": "ArgumentParser",
     "defaultCompletionKind": "ArgumentParser", "defaultValueDescription": "ArgumentParser",
     "color": "ArgumentParser, which accepts the flag", "noColor": "Console, before parsing",

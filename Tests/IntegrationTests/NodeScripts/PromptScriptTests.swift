@@ -9,18 +9,21 @@ import Testing
 
 /// Tests of `prompt.sh` on a master where a prompt is due, and then with each condition spoiled.
 @Suite(.limited(.io), .needs(.sandbox)) struct PromptScriptTests {
-  /// A systemctl whose units are the lines `NAME ACTIVE SUB` of `/var/stub/states`. Each has been in
-  /// its state for the milliseconds in `/var/stub/age`.
+  /// A systemctl whose units are the lines `NAME ACTIVE SUB` of `/var/stub/states`. Each has been
+  /// in its state for the milliseconds in `/var/stub/age`.
   private static let systemctl = """
     case $1 in
-      list-units) while read -r unit state; do echo "$unit loaded $state x"; done </var/stub/states ;;
+      list-units)
+        while read -r unit state; do echo "$unit loaded $state x"; done </var/stub/states ;;
       show)
         read -r up _ </proc/uptime
         since=$(((10#${up/./} * 10 - $(</var/stub/age)) * 1000))
         sed -n "s/^$4 .* /SubState=/p" /var/stub/states
         echo RestartUSec=15s
         printf "%s=$since\\n" InactiveExitTimestampMonotonic ExecMainStartTimestampMonotonic ;;
-      *) echo "systemctl $*" >>/var/stub/calls; [ ! -e /var/stub/deny ] || { echo denied; exit 1; } ;;
+      *)
+        echo "systemctl $*" >>/var/stub/calls
+        [ ! -e /var/stub/deny ] || { echo denied; exit 1; } ;;
     esac
     """
 

@@ -1,6 +1,6 @@
 package import ForgeModel
 
-/// A request that ends one of DC/OS's start-up waits early, and what must be true before it is sent.
+/// A request that ends one of DC/OS's start-up waits early, and what must be true first.
 ///
 /// DC/OS's programs poll or sleep for up to a minute at each link of the chain from ZooKeeper to
 /// Admin Router. Every prompt does only what one of them would do by itself when its time is up.

@@ -105,6 +105,20 @@ import Testing
       Set(bench.prompts.map(\.prompt.action)) == [.startZooKeeper, .wake, .rewriteResolvConf])
   }
 
+  @Test func masterWithoutDataIsNotPromptedWhileOneWithDataIsDown() throws {
+    let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
+    let down = try bench.node("lxzk03").disk
+    bench.cluster.change { $0.setOutage(.stopped, of: "dcos-exhibitor.service", on: down) }
+    let disk = try bench.node("lxzk02").disk
+    bench.cluster.change { world in
+      world.powerOff(disk)
+      world.machines[disk]?.data = SimulatedData(content: "")
+    }
+    _ = try? bench.power(.start, ["lxzk02"])
+    #expect(try bench.node("lxzk02").isUp && bench.cluster.state.violation == nil)
+    #expect(!bench.prompts.contains { $0.prompt.action == .startZooKeeper })
+  }
+
   @Test func exhibitorWithASharedBackendIsNeverPrompted() throws {
     let bench = newBench(DCOSVersion(2, 2, 1), faults: [.sharedExhibitorBackend])
     try bench.up().check()

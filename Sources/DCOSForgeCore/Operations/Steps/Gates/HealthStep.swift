@@ -41,9 +41,9 @@ struct HealthStep: Step {
         for node in reused { healthy[node] = nil }
         health = await reader.read(reusing: &healthy)
       }
-      // What was seen is recorded in the VMs' metadata here instead of in each node's steps, so that
-      // one listing of the domains and one query of Mesos serve all nodes. That does not wait for
-      // health, because the cluster may never become healthy.
+      // What was seen is recorded in the VMs' metadata here instead of in each node's steps, so
+      // that one listing of the domains and one query of Mesos serve all nodes. That does not wait
+      // for health, because the cluster may never become healthy.
       let installed = Set(health.nodes.filter(\.isInstalled).map(\.node))
       // An agent that becomes healthy later may have a new ID.
       let due =

@@ -21,8 +21,8 @@ struct InstallStep: Step {
     {
       try await AgentMaintenance(agent: node).hold(context)
     }
-    // The installer does not end until each unit's first start has, which for Exhibitor in DC/OS 2.2
-    // is when ZooKeeper listens.
+    // The installer does not end until each unit's first start has, which for Exhibitor in DC/OS
+    // 2.2 is when ZooKeeper listens.
     context.prompter.reset(node.name)
     context.promptMasters(and: [node])
     let result = try await context.runWithProgress(

@@ -20,11 +20,12 @@ extension SimulatedWorld {
     // A standalone ZooKeeper server writes no epoch file.
     let isSettled =
       masters.count > 1 && ensemble.completeSince.map { now.since($0) >= .seconds(30) } == true
+    let followers = UInt8(clamping: ensemble.serving.count - 1)
     let view = QuorumView(
       observer: .init(
         address: own?.description ?? "", settled: isSettled,
         isStatic: !faults.contains(.sharedExhibitorBackend),
-        followers: own.flatMap(mode) == .leader ? UInt8(clamping: ensemble.serving.count - 1) : nil),
+        followers: own.flatMap(mode) == .leader ? followers : nil),
       servers: masters.map { zooKeeper($0, from: node) },
       exhibitor: own == nil ? nil : exhibitor(node))
     return printed(view, \.text)

@@ -58,7 +58,7 @@ listens() {
 }
 
 # shellcheck disable=SC2016 # the inner shell expands them
-accepts() { timeout 1 bash -c ': <>"/dev/tcp/$0/$1"' "$1" "$2"; }
+accepts() { bash_has_sockets && timeout 1 bash -c ': <>"/dev/tcp/$0/$1"' "$1" "$2"; }
 
 master_listens() {
   local master
@@ -115,6 +115,7 @@ exhibitor_reports() {
 # The test of gen_resolvconf.py. The eighth byte of a response is its number of records.
 forwarder_answers() {
   local address bytes
+  bash_has_sockets || return 1
   for address in "${forwarders[@]}"; do
     bytes=$(
       exec 3<>"/dev/udp/$address/53" &&

@@ -151,8 +151,8 @@ package struct QuorumReport: Hashable, Sendable {
   package var exhibitor: ExhibitorResponse
   /// Whether the master's ZooKeeper last joined a leader at least 30 seconds ago.
   package var isSettled = false
-  /// Whether Exhibitor's list of servers is fixed, and its polls will reach ZooKeeper. It then has no
-  /// reason to restart a server that serves.
+  /// Whether Exhibitor's list of servers is fixed, and its polls will reach ZooKeeper. It then has
+  /// no reason to restart a server that serves.
   package var hasStaticBackend = false
   /// The number of followers that the master's ZooKeeper, if it leads, counts as synchronized.
   package var syncedFollowers: Int?
