@@ -94,13 +94,23 @@ package final class Prompter: Sendable {
       of: node, isStarting: isStarting, canSend: await connections.isOpen(node.name))
     {
       let began = forge.clock.now
-      let result = try? await connections.run(
-        .prompt(PromptRequest(left, masters: masters.map(\.address))), on: node,
-        timeout: PromptRequest.duration + connections.queryTimeout)
-      isStarting = record(result.map(PromptRecord.all) ?? [], among: left, on: node.name)
-      let hasWatched = forge.clock.now.since(began) > PromptRequest.duration / 2
-      if result?.succeeded != true || !(isStarting || hasWatched) {
-        state.withLock { $0.nodes[node.name]?.failures += 1 }
+      do throws(ForgeError) {
+        isStarting = false
+        let result = try await connections.run(
+          .prompt(PromptRequest(left, masters: masters.map(\.address))), on: node,
+          timeout: PromptRequest.duration + connections.queryTimeout)
+        isStarting = record(PromptRecord.all(in: result), among: left, on: node.name)
+        guard result.succeeded else { throw NodeReport.failure(result, of: "the watch") }
+        guard isStarting || forge.clock.now.since(began) > PromptRequest.duration / 2 else {
+          throw ForgeError(.step, "the watch ended early")
+        }
+      } catch {
+        let failures = state.withLock { state in
+          state.nodes[node.name]?.failures += 1
+          return state.nodes[node.name]?.failures
+        }
+        guard failures == Self.maxFailures, !Task.isCancelled else { continue }
+        forge.emit(.prompted(node.name, detail: "no more prompts: \(error.summaryWithCause)"))
       }
     }
   }

@@ -173,7 +173,7 @@ private struct Table {
     let database = bootstrap + [.unit("dcos-cockroach.service")]
     return [
       service("cockroach", needs: bootstrap), service("bouncer", needs: database),
-      service("bouncer-migrate-users", .onSchedule, needs: [.unit("dcos-bouncer.service")]),
+      service("bouncer-migrate-users", .onSchedule, needs: [.unit("dcos-bouncer.service")] + names),
     ] + timed("cockroachdb-config-change", needs: database)
       + listening("ui-update-service", needs: bootstrap)
   }

@@ -119,6 +119,24 @@ import Testing
     #expect(!bench.prompts.contains { $0.prompt.action == .startZooKeeper })
   }
 
+  @Test func nodeWhoseWatchKeepsFailingIsLeftAloneAndTheJournalSaysSo() throws {
+    let bench = newBench(DCOSVersion(2, 2, 1))
+    let (wanted, events, watches) = (bench.wanted, EventLog(), Locked(0))
+    try Simulation.run(on: bench.cluster) { cluster in
+      var context = cluster.context(events, of: wanted.spec)
+      context.shell = AnsweringShell(base: context.shell) { node, task in
+        guard case .prompt = task, node == Samples.name("lxzk02") else { return nil }
+        watches.withLock { $0 += 1 }
+        return ""
+      }
+      return try await Workflow(Request(), wanted, context: context).run()
+    }.value.check()
+    let ends = events.all.count {
+      $0.kind == .prompted(Samples.name("lxzk02"), detail: "no more prompts: the watch ended early")
+    }
+    #expect(ends > 0 && watches.withLock(\.self) <= 3 * (ends + 1))
+  }
+
   @Test func exhibitorWithASharedBackendIsNeverPrompted() throws {
     let bench = newBench(DCOSVersion(2, 2, 1), faults: [.sharedExhibitorBackend])
     try bench.up().check()
