@@ -120,7 +120,8 @@ import Testing
   }
 
   @Test func nodeWhoseWatchKeepsFailingIsLeftAloneAndTheJournalSaysSo() throws {
-    let bench = newBench(DCOSVersion(2, 2, 1))
+    let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
+    try bench.power(.stop).check()
     let (wanted, events, watches) = (bench.wanted, EventLog(), Locked(0))
     try Simulation.run(on: bench.cluster) { cluster in
       var context = cluster.context(events, of: wanted.spec)
@@ -129,12 +130,14 @@ import Testing
         watches.withLock { $0 += 1 }
         return ""
       }
-      return try await Workflow(Request(), wanted, context: context).run()
+      return try await Workflow(
+        .start, wanted.spec.nodes, of: wanted.spec, keys: wanted.keys, context: context
+      ).run()
     }.value.check()
     let ends = events.all.count {
       $0.kind == .prompted(Samples.name("lxzk02"), detail: "no more prompts: the watch ended early")
     }
-    #expect(ends > 0 && watches.withLock(\.self) <= 3 * (ends + 1))
+    #expect(ends == 1 && watches.withLock(\.self) == 3)
   }
 
   @Test func exhibitorWithASharedBackendIsNeverPrompted() throws {
