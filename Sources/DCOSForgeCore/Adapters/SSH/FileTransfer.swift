@@ -171,7 +171,7 @@ struct IncomingFile: ~Copyable {
   mutating func take(_ chunk: OutputChunk) throws(Refusal) -> (RemoteFile, [UInt8])? {
     switch chunk {
     case .standardError(let bytes):
-      errors = Array((errors + bytes).suffix(Self.standardErrorLimit))
+      errors.append(bytes, keepingLast: Self.standardErrorLimit)
       return nil
     case .standardOutput(let bytes):
       if let file { return try take(bytes, of: file) }

@@ -259,10 +259,7 @@ final class Operation {
     if request.collectsOutput {
       if stream == 0 { standardOutput += body } else { standardError += body }
     }
-    if request.includesTailInErrors {
-      recent += body.suffix(Self.tailLength)
-      recent.removeFirst(max(0, recent.count - Self.tailLength))
-    }
+    if request.includesTailInErrors { recent.append(body, keepingLast: Self.tailLength) }
   }
 
   /// Detects an end without markers, when a signal killed the shell or no shell ran at all.

@@ -54,7 +54,7 @@ struct FramedCommand {
     }
     // The standard output of a task may contain secrets, so it is kept for error messages only on
     // request.
-    if request.includesTailInErrors || isError { recent = (recent + body.suffix(400)).suffix(400) }
+    if request.includesTailInErrors || isError { recent.append(body, keepingLast: 400) }
     if frames.output.hasEnded, frames.error.hasEnded, let status = frames.output.status {
       result = .success(
         CommandOutcome(
