@@ -86,6 +86,15 @@ import Testing
     #expect(changed(report, .stagePackages) == ["lxzk02"])
   }
 
+  @Test(arguments: [(50, 6), (60, 1)])
+  func packagesGoIntoTheLayerIfAllNodesTogetherWouldUnpackEnough(mebibytes: Int64, unpacking: Int)
+    throws
+  {
+    var bench = bench(seed: 306, preparations: 2)
+    bench.installerSize = mebibytes << 20
+    #expect(changed(try bench.up(), .stagePackages).count == unpacking)
+  }
+
   @Test func upBuildsTheImageWithPreUnpackedPackagesOnAnAgentSoThatNoMasterWaits() throws {
     let bench = bench(seed: 307)
     let report = try bench.up()

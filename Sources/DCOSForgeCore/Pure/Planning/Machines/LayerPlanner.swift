@@ -24,9 +24,9 @@ struct LayerPlanner {
   let packages: Packages
   private var blueprint: Blueprint { inventory.blueprint }
 
-  /// The smallest installer, in bytes, whose packages are unpacked into a layer. A smaller one is
-  /// faster to unpack on each node. DC/OS's own installers have about 1 GB.
-  private static let minimumInstallerSizeForStaging: Int64 = 64 << 20
+  /// The installer's size times the number of nodes, from which its packages are unpacked into a
+  /// layer. Less is faster to unpack on each node. DC/OS's own installers have about 1 GB.
+  private static let minimumBytesForStaging: Int64 = 384 << 20
 
   /// Returns the node states with `layerBuild` set on the eligible nodes that wait for a layer.
   ///
@@ -84,7 +84,8 @@ struct LayerPlanner {
     let wanted = blueprint.wanted
     return wanted.spec.dcos.stagesPackages && packages != .unavailable
       && (wanted.missing[.installer] != nil
-        || wanted.installer.content.count >= Self.minimumInstallerSizeForStaging)
+        || wanted.installer.content.count
+          >= Self.minimumBytesForStaging / Int64(wanted.spec.nodes.count))
   }
 
   private var serve: StepID? {
