@@ -98,9 +98,9 @@ import Testing
   ]
 
   /// Runs the script until it sends the prompt or, with a spoiler, for a single look.
-  private func run(_ test: Case, spoiler: String? = nil, also: String = "") async throws -> (
-    records: [PromptRecord], calls: [String]
-  ) {
+  private func run(
+    _ test: Case, spoiler: String? = nil, also: String = "", servingPeers: Int = 0
+  ) async throws -> (records: [PromptRecord], calls: [String]) {
     let sandbox = try InstallSandbox()
     let node = sandbox.node
     try node.write("var/stub/server.py", InstallSandbox.server)
@@ -138,8 +138,11 @@ import Testing
       }
     let script = NodeTask.prompt(request).script.replacing(
       #/\nlimit='?10'?\n/#, with: "\nlimit=\(spoiler == nil ? 300 : 0)\n")
+    let peers = request.masters.suffix(servingPeers).map {
+      sandbox.start("zookeeper", "\($0):2181", "Zxid: 0x1\nMode: follower\n")
+    }
     let result = try await node.run(
-      script, before: [servers, test.setup, spoiler ?? also].joined(separator: "\n"))
+      script, before: ([servers, test.setup, spoiler ?? also] + peers).joined(separator: "\n"))
     #expect(result.succeeded && result.standardError.isEmpty, "\(result.standardError)")
     return (PromptRecord.all(in: result), try node.takeCalls())
   }
@@ -155,6 +158,18 @@ import Testing
   func promptIsNotSentIfOneConditionFails(test: Case, spoiler: String) async throws {
     let (records, calls) = try await run(test, spoiler: spoiler)
     #expect(records.isEmpty && calls.isEmpty)
+  }
+
+  @Test func masterWithoutDataIsPromptedOnlyIfBothOthersServe() async throws {
+    // The other masters run in the same sandbox, so their ports are hidden from this one's `ss`.
+    let change = """
+      rm \(Self.log)
+      printf '#!/bin/sh\\necho ":8181 "' >/usr/local/sbin/ss
+      chmod +x /usr/local/sbin/ss
+      """
+    let both = try await run(Self.cases[0], also: change, servingPeers: 2)
+    let one = try await run(Self.cases[0], spoiler: change, servingPeers: 1)
+    #expect(both.records.count == 1 && one.records.isEmpty)
   }
 
   @Test func refusedPromptIsReportedWithItsReason() async throws {

@@ -35,7 +35,13 @@ get() { curl -q -fsS -m 2 --noproxy '*' -- "$1"; }
 # get_json URL: sets REPLY to a small response, without its spaces.
 get_json() { REPLY=$(get "$1") && ((${#REPLY} < 8192)) && REPLY=${REPLY// /}; }
 
-# show UNIT PROPERTY,...: reads the properties into `shown`, and sets `uptime` in milliseconds.
+# read_uptime: sets `uptime` in milliseconds.
+read_uptime() {
+  read -r uptime _ </proc/uptime
+  uptime=$((10#${uptime/./} * 10))
+}
+
+# show UNIT PROPERTY,...: reads the properties into `shown`, and sets `uptime`.
 declare -A shown=()
 show() {
   local key value
@@ -43,8 +49,7 @@ show() {
   while IFS='=' read -r key value; do
     shown[$key]=$value
   done < <(exec systemctl show -p "$2" "$1")
-  read -r value _ </proc/uptime
-  uptime=$((10#${value/./} * 10))
+  read_uptime
 }
 
 is_active() { [[ ${states[$1]-} == active/* ]]; }

@@ -29,12 +29,14 @@ wake() {
 
 sent=0
 while :; do
+  read_uptime
+  began=$uptime
   look
-  interval=1
+  interval=3000
   for prompt in "${prompts[@]}"; do
     read -r action unit conditions <<<"$prompt"
     # Look often while anything is starting, or DC/OS is not there yet.
-    [[ ${states[$unit]-} != activating/* && -n ${states[dcos-net.service]-} ]] || interval=0.25
+    [[ ${states[$unit]-} != activating/* && -n ${states[dcos-net.service]-} ]] || interval=250
     [[ $action != wake || ${states[$unit]-} == activating/auto-restart ]] || continue
     # shellcheck disable=SC2086 # one word for each condition
     holds $conditions || continue
@@ -47,6 +49,11 @@ while :; do
     sent=1
   done
   ((!sent && SECONDS < limit)) || break
+  # A look is slow on a node that is short of CPU time, which DC/OS's start needs more.
+  read_uptime
+  ((interval >= 3 * (uptime - began))) || interval=$((3 * (uptime - began)))
+  ((interval <= 3000)) || interval=3000
+  printf -v interval %d.%03d $((interval / 1000)) $((interval % 1000))
   pause_for "$interval"
 done
 finish
