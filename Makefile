@@ -145,7 +145,7 @@ test-el7: ## test the node scripts with a curl older than 7.66 from conda-forge;
 	[ -x .build/el7/bin/curl ] || \
 		micromamba create -q -y -p $(CURDIR)/.build/el7 -c conda-forge curl=7.52.1
 	DCOSFORGE_TEST_CURL=$(CURDIR)/.build/el7/bin/curl $(SWIFT_TEST) \
-		--filter 'EnterpriseLinuxTests|ReadScriptTests|HealthScriptTests'
+		--filter 'EnterpriseLinuxTests|ReadScriptTests|QuorumScriptTests|HealthScriptTests'
 
 .PHONY: test-libvirt
 test-libvirt: ## run the hypervisor contract tests on a real libvirtd (root)
