@@ -50,8 +50,8 @@ import Testing
     }
   }
 
-  /// The times were measured with DC/OS 2.2.1 and 1.11.2.
-  @Test(arguments: [(PowerAction.start, 163), (.restart, 486)])
+  /// The times were measured with the lab's realistic release, and `start` also with DC/OS 2.2.1.
+  @Test(arguments: [(PowerAction.start, 49), (.start, 90), (.restart, 128)])
   func bootOfMastersIsNotEstimatedFromTheirInstallationOrFromAgents(
     _ action: PowerAction, _ measured: Int
   ) throws {
@@ -60,9 +60,9 @@ import Testing
     if action == .start { _ = try bench.power(.stop) }
     let run = try bench.power(action, action == .start ? [] : ["lxzk01", "lxzk02", "lxzk03"])
     let first = try #require(RunEstimate(run.plan, of: bench.spec, from: past))
-    #expect(first.range.contains(.seconds(measured)), "\(first.text)")
+    #expect((1 / 1.5...1.5).contains(first.likely / .seconds(measured)), "\(first.text)")
     let second = try #require(RunEstimate(run.plan, of: bench.spec, from: past + [quick(run)]))
-    #expect(second.likely < first.likely / 2, "\(second.text)")
+    #expect(second.likely < first.likely / 1.5, "\(second.text)")
   }
 
   @Test func estimateOmitsThePreviousRunsDurationIfThatRunHadDifferentSteps() throws {

@@ -69,9 +69,9 @@ package struct RunEstimate: Hashable, Sendable {
   /// It is calibrated so that the range holds 80% of a simulated cluster's runs.
   private static let speedSpreadPercent = 22
   private static let usualVerification = Duration.seconds(10)
-  /// The time in which a master is back after a boot, even on a fast host. DC/OS 1.11.2 and 2.2.1
-  /// took 82 to 163 s, of which Exhibitor's polls are 60 s.
-  private static let masterBoot = Duration.seconds(150)
+  /// The time in which a master is back after a boot, even on a fast host. DC/OS 2.2.1 took 46 s,
+  /// and up to 2.1.0 its services also wait 30 s for Exhibitor's first poll.
+  private static let masterBoot = Duration.seconds(50)
   private static let maximumStepDuration = Duration.seconds(7 * 24 * 3600)
 
   /// Simulates the plan with the step durations of `past` runs, or else with defaults scaled to
