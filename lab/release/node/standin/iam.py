@@ -1,4 +1,9 @@
-"""Logins: dcos-oauth, Bouncer, its database, and where each keeps the key that signs tokens."""
+"""Logins: dcos-oauth, Bouncer, its database, and where each keeps the key that signs tokens.
+
+Keys are read only at start. In DC/OS 1.11 and 1.12, dcos-oauth takes its key from the znode
+/dcos/auth-token-secret, and writes a file for Admin Router. From 1.13 on, Bouncer copies its key
+from the IAM database if its file is missing, and Admin Router asks the local Bouncer.
+"""
 
 import contextlib
 import os
