@@ -5,6 +5,17 @@ import HeapModule
 import Synchronization
 
 /// The owner of all libssh2 sessions, which drives them on one thread that sleeps in epoll.
+///
+/// The client works around these pitfalls of libssh2 1.10 and sshd:
+///
+/// - libssh2 works on memory buffers, so that it never sees a partially sent packet.
+/// - A killed command has status 0, so the exit signal is read too.
+/// - Unread standard error blocks standard output, so both are read on every turn.
+/// - Buffered data is dropped at end of file, so libssh2 sees that only once all channels are read.
+/// - Freeing a session may wait for the peer, so it is freed on dead buffers, which cannot block.
+/// - Nagle's algorithm and delayed ACKs add latency, so sockets get `TCP_NODELAY`, and
+///   `TCP_QUICKACK` before each sleep.
+/// - The kernel answers TCP keepalives for a stopped sshd, so SSH keepalives are sent as well.
 actor SSHReactor {
   nonisolated let loop: EventLoop
   nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.asUnownedSerialExecutor() }

@@ -3,6 +3,20 @@ import ForgeHealth
 package import ForgeModel
 
 /// The checks that protect a running cluster from a request, in the order of their evaluation.
+///
+/// - `selection` refuses nodes that the command cannot apply to, before anything is read.
+/// - `metadata` refuses while the stored lifecycle of a VM or a kept disk makes no sense.
+/// - `keys` refuses a request that has to log in without the SSH keys that it needs.
+/// - `hypervisors` refuses work that conflicts with what an unreachable hypervisor may have.
+///   `--force` skips only its check that most masters' hosts are reachable.
+/// - `lastCopy` refuses to power off a VM that holds the last copy of a deleted disk or backing
+///   file, or whose pool cannot be listed.
+/// - `recoveredInstaller` refuses to erase the last nodes that an unverified installer came from.
+/// - `masterQuorum` refuses to take down a master that the others cannot spare, and a restart while
+///   most masters are off.
+/// - `agentQuorum` refuses an `up`, a `restart` or a reinstalling `wipe` that takes an agent down
+///   without a quorum.
+/// - `rejoin` refuses a reinstalling `wipe` whose node could not be installed.
 enum Guard: CaseIterable {
   case selection, metadata, keys, hypervisors, lastCopy, recoveredInstaller
   case masterQuorum, agentQuorum, rejoin
