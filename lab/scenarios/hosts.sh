@@ -4,7 +4,7 @@
 # them. A link joins their bridges.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=seven version=1.11.13 start=empty reads=docs/hosts.md
+scenario size=seven version=1.11.13 start=empty reads=docs/migrate-vm
 
 second=$LAB_STATE/hv2
 
@@ -120,7 +120,7 @@ stage_reconnect() {
 # has_tasks HOST COUNT: whether that many tasks run on agents whose `host` attribute is HOST.
 has_tasks() { [ "$(tasks | grep -o "$1=" | wc -l)" = "$2" ]; }
 
-# One agent moves from hv1 to hv2, with the script in docs/hosts.md.
+# One agent moves from hv1 to hv2, with the script docs/migrate-vm.
 stage_migrate() {
   local node before
   read -r node _ < <(nodes_on hv1 lxb)
@@ -128,9 +128,8 @@ stage_migrate() {
   DCOSFORGE_LAB=$second "$LAB_SOURCE/lab" emulate "$node"
   expect 0 "a task runs on each host" until_true 300 tasks_run_on_both
   before=$(tasks)
-  sed -n '/^# migrate-vm /,/^```/p' "$LAB_PROJECT/docs/hosts.md" | sed '$d' >"$work/migrate-vm"
   expect 0 "$node writes a marker" on "$node" 'echo moved >/root/marker && sync'
-  expect 0 "the manual's script migrates it" timeout 15m bash "$work/migrate-vm" \
+  expect 0 "the manual's script migrates it" timeout 15m bash "$LAB_PROJECT/docs/migrate-vm" \
     "$(socket_uri hv1)" "$(socket_uri hv2)" "dcos-lab-$node" --migrateuri tcp://10.1.1.2
   expect 0 "it runs on hv2" test "$(nodes_on hv2 "$node")" = "$node"
   expect 0 "it responds" until_true 120 on "$node" true
