@@ -2,7 +2,14 @@ package import ForgeModel
 import ForgeSupport
 import FoundationXML
 
-/// The stored form of a VM's metadata, which docs/formats.md describes. Only this file knows it.
+/// The stored form of ``VMMetadata``, which docs/formats.md outlines. Only this file knows it.
+///
+/// Earlier releases wrote less: `authorized-keys` is absent up to 0.1.0, `revoked-keys` up to
+/// 0.2.0, `cluster-id` up to 0.3.0, and `user-keys` up to 0.5.0. `replaces` is absent up to 0.4.0,
+/// where the last disk that served counts.
+///
+/// A key in the `revoked-keys` of any VM counts as revoked on all. In `user-keys`, the comment
+/// `dcosforge-CLUSTER via FINGERPRINT` names the key with which a user key was adopted.
 extension DomainXML {
   /// Returns the metadata element without its namespace, which libvirt adds itself.
   package static func metadataXML(_ metadata: VMMetadata) -> String {
