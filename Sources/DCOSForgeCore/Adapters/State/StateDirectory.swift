@@ -5,7 +5,13 @@ import Foundation
 
 /// The local directory with a cluster's keys, journal and lock. Apart from a cache, it holds only
 /// what the hypervisors and nodes cannot provide: private keys, history and backups.
-/// `docs/formats.md` lists its files.
+/// `docs/formats.md` lists its files. These need more detail:
+///
+/// - `hosts/NODE-GENERATION` is a private host key. In a rotation, its successor ends in `.next`.
+/// - `hosts/NODE.generation` has the node's generation, which is 1 if the file is missing.
+/// - `hosts/decided` has a line `NODE GENERATION` for each replacement that is being recorded.
+/// - `hypervisors` has lines with a cluster's number N, a URI and its host, separated by tabs. From
+///   the second cluster on, the generations and `decided` are in `generations-N/`.
 package struct StateDirectory: Sendable {
   package let path: String
   /// The number, from 1, of this cluster among those of the same name on different hypervisors.

@@ -4,7 +4,18 @@ import ForgeState
 import ForgeSupport
 
 /// The lease on a cluster, which at most one run across all workstations holds, for as long as it
-/// keeps renewing it. `docs/architecture.md` explains the protocol.
+/// keeps renewing it. `docs/architecture.md` says why it is stored as a domain.
+///
+/// Each run uses a random UUID, so a run that was presumed dead cannot renew or remove its
+/// successor's lease. The holder increments a counter. A run that finds a lease acts as follows:
+///
+/// 1. If the lease came from the same lock file and kernel boot, it takes over at once: holding the
+///    kernel lock shows that the previous holder is dead.
+/// 2. If the last renewal appears recent, it fails, or waits for `--lock-timeout`.
+/// 3. Otherwise it watches the counter, and takes over after 65 s without a change.
+///
+/// Clocks therefore only decide whether to wait. A call in flight when a lease is lost cannot be
+/// recalled; the gap between ``holdLimit`` and the takeover lets it finish.
 package struct ClusterLease: Sendable {
   package static let renewalInterval = Duration.seconds(5)
   /// The time without a renewal after which a run starts nothing new until a renewal succeeds.

@@ -2,8 +2,13 @@ package import ForgeModel
 import ForgeSupport
 
 /// The script at the start of a `dcos_generate_config.sh` that is rebuilt from a node's packages.
+///
+/// A line `#EOF#` follows it, then a tar archive of `SHA256SUMS` and `packages/NAME/ID.tar.xz`. The
+/// script needs root, but no Docker: it extracts to `dcos-genconf.ID/` and runs the generator in a
+/// mount namespace. Nodes record it as `installer recovered-DIGEST`, which on masters and agents
+/// matches any installer of the same version.
 package struct RecoveredInstaller: Sendable {
-  /// The text with which every recovered installer starts (see docs/formats.md).
+  /// The text with which every recovered installer starts.
   private static let marker = "#!/bin/bash\n# Recovered installer, format 1, of DC/OS "
 
   /// The package with DC/OS's configuration generator and pkgpanda.
