@@ -22,12 +22,36 @@ import Testing
     """
 
   @Test func commandReferenceIsUpToDate() async throws {
-    let sections = try await HelpDump.commands().dropFirst().map(Self.section)
-    let text = Self.introduction + "\n" + sections.joined(separator: "\n")
+    let commands = Array(try await HelpDump.commands().dropFirst())
+    let common = Self.commonRows(of: commands.map { $0.command })
+    let options = (["## Common options"] + Self.table(common)).joined(separator: "\n") + "\n"
+    let sections: [String] = commands.map { Self.section($0.words, $0.command, common: common) }
+    let text = ([Self.introduction, options] + sections).joined(separator: "\n")
     try GeneratedPage.expect(text, is: "docs/reference/commands.md")
   }
 
-  private static func section(_ words: [String], _ command: HelpDump.Command) -> String {
+  /// Returns the rows of the options that at least four commands share.
+  private static func commonRows(of commands: [HelpDump.Command]) -> [String] {
+    let all: [HelpDump.Argument] = commands.flatMap { arguments(of: $0) }
+    let rows: [String] = all.filter { $0.kind != "positional" }.map { row($0) }
+    var counts: [String: Int] = [:]
+    for text in rows { counts[text, default: 0] += 1 }
+    var seen: Set<String> = []
+    return rows.filter { counts[$0, default: 0] >= 4 && seen.insert($0).inserted }
+  }
+
+  private static func arguments(of command: HelpDump.Command) -> [HelpDump.Argument] {
+    (command.arguments ?? [])
+      .filter { $0.shouldDisplay && !["help", "version"].contains($0.names?.last?.name) }
+  }
+
+  private static func table(_ rows: [String]) -> [String] {
+    rows.isEmpty ? [] : ["", "| argument | description | default |", "|---|---|---|"] + rows
+  }
+
+  private static func section(
+    _ words: [String], _ command: HelpDump.Command, common: [String]
+  ) -> String {
     var lines = ["## \(words.joined(separator: " "))", "", command.abstract ?? ""]
     if let aliases = command.aliases, !aliases.isEmpty {
       lines += ["", "Alias: \(aliases.map { "`\($0)`" }.joined(separator: ", "))."]
@@ -35,11 +59,13 @@ import Testing
     let (text, examples) = parts(of: command)
     if !text.isEmpty { lines += ["", text] }
     if !examples.isEmpty { lines += ["", "```sh"] + examples + ["```"] }
-    let rows = (command.arguments ?? [])
-      .filter { $0.shouldDisplay && !["help", "version"].contains($0.names?.last?.name) }.map(row)
-    if !rows.isEmpty {
-      lines += ["", "| argument | description | default |", "|---|---|---|"] + rows
-    }
+    let all = arguments(of: command)
+    let rows: [String] = all.map { row($0) }
+    lines += table(rows.filter { !common.contains($0) })
+    let shared: [HelpDump.Argument] = all.filter { common.contains(row($0)) }
+    let names: [HelpDump.Argument.Name] = shared.flatMap { $0.names ?? [] }
+    let list = names.filter { $0.kind == "long" }.map { "`\($0.text)`" }.joined(separator: ", ")
+    if !list.isEmpty { lines += ["", "[Common options](#common-options): \(list)."] }
     return lines.joined(separator: "\n") + "\n"
   }
 
