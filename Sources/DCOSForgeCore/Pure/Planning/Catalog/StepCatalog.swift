@@ -1,7 +1,7 @@
 import ForgeModel
 
-/// The properties and dependencies of each kind of step, as shown in `docs/architecture.md`. Only
-/// the dependencies decide the order of steps. The planner decides which a run needs.
+/// The properties and dependencies of each kind of step. Only the dependencies decide the order of
+/// steps. The planner decides which a run needs.
 package enum StepCatalog {
   /// The losses of a shutdown: the VM, its tasks, and devices that were attached only temporarily.
   static let powerOff: Set<Loss.Kind> = [.powerOff, .interrupt, .detach]

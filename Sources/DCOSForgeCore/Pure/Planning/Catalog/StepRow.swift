@@ -84,7 +84,7 @@ package struct StepRow: Sendable {
     case step(StepKind)
     /// The steps of this kind on all nodes in the group.
     case all(StepKind, of: Nodes)
-    /// The steps that the planner itself selects. The string describes them for the manual.
+    /// The steps that the planner itself selects. The string tells the reader which.
     case some(StepKind, of: Nodes, String)
     /// Every step of every other kind, except those listed. The planner adds them itself.
     case everything(but: [StepKind])
