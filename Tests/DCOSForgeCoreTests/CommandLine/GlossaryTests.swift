@@ -44,13 +44,13 @@ import Testing
   }
 
   @Test func errorAndWarningTablesInConfigurationReferenceAreUpToDate() throws {
-    let tables = [("Error", Glossary.errors), ("Warning", Glossary.warnings)].map {
-      title, section in
-      let rows = section.rows.map { "\n| `\($0.ids.joined(separator: "`, `"))` | \($0.meaning) |" }
-      return "| \(title) | Meaning |\n|---|---|" + rows.joined()
+    var lines = ["| Severity | IDs |", "|---|---|"]
+    for (severity, section) in [("error", Glossary.errors), ("warning", Glossary.warnings)] {
+      let ids: [String] = section.terms.map { "`\($0.id)`" }
+      lines.append("| \(severity) | \(ids.joined(separator: ", ")) |")
     }
     try GeneratedPage.expect(
-      tables.joined(separator: "\n\n"), is: "findings", of: "docs/reference/configuration.md")
+      lines.joined(separator: "\n"), is: "findings", of: "docs/reference/configuration.md")
   }
 
   @Test(arguments: [
