@@ -14,10 +14,10 @@ import Testing
       <!-- Generated from GenconfParameters; DCOSFORGE_RECORD=1 make test regenerates this page. -->
 
       The configuration parameters that an operator can set in open-source DC/OS 1.11 to 2.2.
-      `dcosforge validate` checks against this table, and `dcosforge explain NAME` prints one entry.
+      `dcosforge explain NAME` prints a parameter's type, constraint and default, with advice on it.
 
-      | parameter | description | type | constraint | if unset | versions | advice |
-      |---|---|---|---|---|---|---|
+      | parameter | description | versions |
+      |---|---|---|
 
       """
     return head

@@ -30,10 +30,7 @@ package struct ParameterText: Sendable {
 
   /// The row of the Markdown table in the parameter reference.
   var row: String {
-    let cells = [
-      "`\(parameter.name)`", parameter.meaning, parameter.kind.rawValue, parameter.ruleText,
-      defaultDescriptions.joined(separator: "; "), parameter.span.description, parameter.advice,
-    ]
+    let cells = ["`\(parameter.name)`", parameter.meaning, parameter.span.description]
     return "| "
       + cells.map { $0.isEmpty ? "–" : $0.replacing("|", with: "\\|") }
       .joined(separator: " | ") + " |"
