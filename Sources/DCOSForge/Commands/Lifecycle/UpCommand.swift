@@ -21,9 +21,9 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
       stay up.
 
       up prints such losses first, and at a terminal asks. An agent that is missing from the \
-      cluster file is retired, and its disks are kept. When up replaces a VM or finishes an \
-      interrupted wipe, it keeps the old disks. Only when it finishes a `wipe --keep-data-disks` \
-      does it erase the old system disk.
+      cluster file is retired once you confirm, and its disks are kept. When up replaces a VM or \
+      finishes an interrupted wipe, it keeps the old disks. Only when it finishes a \
+      `wipe --keep-data-disks` does it erase the old system disk.
 
       Examples:
         dcosforge up

@@ -18,7 +18,7 @@ import Testing
   @Test func upRetiresAnAgentRemovedFromTheClusterFileAfterAllOtherChanges() throws {
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
-    let report = try bench.up()
+    let report = try bench.up(yes: true)
     #expect(report.status == .success)
     let changing = report.records.filter { $0.step.changes }.map(\.step.id)
     #expect(changing.suffix(2) == [StepID(.retire, Samples.name("lxb003")), StepID(.pruneFilters)])

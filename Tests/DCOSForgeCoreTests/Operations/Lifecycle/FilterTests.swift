@@ -219,7 +219,7 @@ import Testing
     var bench = try Bench.installed()
     let retired = bench.spec.nodes.removeLast()
     #expect(try bench.plan().steps.map(\.id.kind) == [.network, .retire, .pruneFilters, .health])
-    #expect(try bench.up().status == .success && stale(bench) == nil)
+    #expect(try bench.up(yes: true).status == .success && stale(bench) == nil)
     bench.spec.nodes.append(retired)
     #expect(try bench.up(yes: true).status == .success && stale(bench) == nil)
   }

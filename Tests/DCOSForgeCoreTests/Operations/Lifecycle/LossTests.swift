@@ -75,7 +75,7 @@ import Testing
   @Test func deletingARemovedVMsDisksIsRefusedWhileAnotherDomainUsesThem() throws {
     var bench = try running(2)
     bench.spec.nodes.removeAll { $0.name == Self.agent }
-    try bench.up()
+    try bench.up(yes: true)
     let delete = {
       try run(bench) {
         try await KeptDisks($0.spec, context: $1).delete(
@@ -98,7 +98,7 @@ import Testing
     var bench = try running(11)
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     bench.spec.nodes.removeAll { $0.name == Self.agent }
-    try bench.up()
+    try bench.up(yes: true)
     let late = Bench(bench.cluster, spec: Self.spec)
     #expect(try refusal(late) { try late.up() }.summary.hasPrefix("has kept disks of a later"))
   }

@@ -111,7 +111,7 @@ import Testing
   @Test func upDoesNotWaitToRetireAStoppedAgentThatANewLeaderAwaits() throws {
     var bench = try awaitingAgent(DCOSVersion(2, 0, 6))
     bench.spec.nodes.removeAll { $0.name == agent }
-    let step = try #require(try bench.up().records.first { $0.step.id.kind == .retire })
+    let step = try #require(try bench.up(yes: true).records.first { $0.step.id.kind == .retire })
     #expect(step.failure == nil && step.ended - step.started < .seconds(30))
   }
 

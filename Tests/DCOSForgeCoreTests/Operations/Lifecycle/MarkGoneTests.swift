@@ -46,7 +46,7 @@ import Testing
   private func retire(_ bench: Bench) throws -> Bench {
     var bench = bench
     bench.spec.nodes.removeAll { $0.name == agent }
-    try #require(try bench.up().status == .success)
+    try #require(try bench.up(yes: true).status == .success)
     return bench
   }
 

@@ -41,7 +41,7 @@ import Testing
     bench.spec = Samples.spec
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(error?.next.first?.arguments == "up")
-    #expect(try bench.up().status == .success)
+    #expect(try bench.up(yes: true).status == .success)
     #expect(bench.cluster.state.domains.values.count == Samples.spec.nodes.count)
   }
 
@@ -62,15 +62,13 @@ import Testing
     #expect(refusal.advice.contains("raise `address`"))
   }
 
-  @Test(arguments: [(3, 0, true), (3, 1, false), (1, 0, false)])
-  func removingAgentsNeedsConfirmationOnlyIfThereAreSeveralAndNoneRemains(
-    before: Int, after: Int, asks: Bool
-  ) {
+  @Test(arguments: 0...3) func removingAnyAgentNeedsConfirmation(count: Int) {
     var wanted = Samples.wanted()
-    wanted.spec.nodes.removeLast(3 - before)
     let observed = Samples.complete(wanted)
-    wanted.spec.nodes.removeLast(before - after)
-    #expect(Planner(wanted, observed: observed).plan().needsConfirmation == asks)
+    wanted.spec.nodes.removeLast(count)
+    let plan = Planner(wanted, observed: observed).plan()
+    #expect(plan.needsConfirmation == (count > 0))
+    #expect(Consent(to: [], and: .allButData).covers(plan.losses) == (count == 0))
   }
 
   @Test func adoptReturnsANodeWhoseReplacementVMWasDeletedToItsPreviousDisks() throws {

@@ -166,7 +166,7 @@ import Testing
   @Test func agentRemovedAndAddedBackGetsTheCurrentSSHKeysAndResolvers() throws {
     var bench = try bench {
       $0.spec.nodes.removeLast()
-      try $0.up()
+      try $0.up(yes: true)
     }
     bench.spec.nodes = Samples.spec.nodes
     bench.spec.network.resolvers = [Samples.address("9.9.9.9")]

@@ -47,9 +47,10 @@ import Testing
     let wanted = bench.wanted
     let end = cluster.state.changes + point
     #expect(throws: Simulation.Failure.self) {
-      try Simulated.up(on: cluster, wanted: wanted, killAtChanges: end)
+      try Simulated.up(
+        on: cluster, wanted: wanted, killAtChanges: end, delegate: UnattendedDelegate())
     }
-    try bench.up()
+    try bench.up(yes: true)
     let volumes = bench.volumes
     #expect(volumes.contains(Samples.volumes("lxb002")[0]))
     #expect(volumes.contains(Samples.volumes("lxb003")[0]))
@@ -61,7 +62,7 @@ import Testing
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     bench.cluster.plant(.neverBoots(Samples.name("lxb001")))
     bench.commitWipe(Samples.name("lxb001"))
-    #expect(try bench.up().status == .timeout)
+    #expect(try bench.up(yes: true).status == .timeout)
     #expect(try bench.metadata("lxb003").generation == 1)
   }
 

@@ -90,6 +90,8 @@ package struct Loss: Hashable, Sendable {
   package var size: ByteCount?
   /// Whether the loss comes only when a disk returns, so that the run must not report it as done.
   package var awaitsReturn = false
+  /// Whether the cause is a line that the cluster file lacks, which may be a mistake.
+  var isRetirement = false
 
   package init(_ kind: Kind, _ object: Object, of node: NodeName?, _ detail: String) {
     key = Key(kind, object, of: node)
@@ -97,11 +99,12 @@ package struct Loss: Hashable, Sendable {
   }
 
   /// Whether a workload loses its data, or something ends that the cluster file gives no hint of:
-  /// the access of clients, or Docker's containers. No run causes that without confirmation.
+  /// a retired agent's tasks, the access of clients, or Docker's containers.
   package var needsConsent: Bool {
     switch key.object {
     case .access: true
     case .containers: true
+    case .tasks where isRetirement: true
     default: losesData
     }
   }

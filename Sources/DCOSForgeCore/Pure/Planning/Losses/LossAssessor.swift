@@ -24,7 +24,9 @@ struct LossAssessor {
     case .drain: return [tasks(on: node)]
     case .markGone: return [.markGone(node)]
     case .retire:
-      return [tasks(on: node)]
+      var ended = tasks(on: node)
+      ended.isRetirement = true
+      return [ended]
         + (vm.map { removal(of: $0, erases: false) + volumes.losses(retiring: $0) } ?? [])
     case .stop, .restart: return vm.map(powerOff) ?? []
     case .machine:

@@ -159,17 +159,11 @@ struct RemovalPlanner {
 
   func retirementSteps(requiring everything: [StepID]) -> [PlannedStep] {
     guard case .cluster = request.extent, request.command.canRunStep(.retire) else { return [] }
-    var steps = inventory.departed.filter(\.metadata.mayRetire).map { (_, metadata) in
+    return inventory.departed.filter(\.metadata.mayRetire).map { (_, metadata) in
       step(
         .retire(metadata.node), reason: "removed from the cluster file; its disks are kept",
         requires: everything)
     }
-    // Retiring all agents needs a confirmation, because a line that is missing from the cluster
-    // file by mistake is more likely than that intent.
-    if steps.count > 1, !spec.nodes.contains(where: \.role.isAgent) {
-      steps[0].losses.append(Loss(.detach, .data, of: nil, "the cluster from all of its agents"))
-    }
-    return steps
   }
 }
 
