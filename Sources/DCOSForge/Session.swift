@@ -105,6 +105,7 @@ struct Session {
     let ownership = try await checkOwnership(comparingIDs: command.comparesClusterIDs)
     if command.withoutKeys == .refuses, let error = ownership.obstacle { throw error.asRefusal }
     if command.withoutKeys != .leavesItToThePlan, let error = ownership.missingKeys {
+      if let refusal = ownership.unidentifiedRefusal { throw refusal }
       Console.standard.printNote(
         "warning: \(spec.name) may be another user's cluster: \(error.summary)\n"
           + "  \(error.observed)")

@@ -12,11 +12,15 @@ import Testing
 
 /// Tests of commands with an empty state directory against a cluster on libvirt's test driver.
 @Suite(.limited(.io), .needs(.isolatedState)) struct OwnershipCommandTests {
-  private func run(_ line: String, subnet: String) async throws -> (text: String, exit: String) {
+  private func run(_ line: String, subnet: String, hasID: Bool = true) async throws
+    -> (text: String, exit: String)
+  {
+    let idEdit = hasID ? "s/^id:.*/id: north/" : "/^id:/d"
     let blueprint = Blueprint(Samples.wanted())
     let domains = Samples.spec.nodes.map { node in
       var metadata = blueprint.metadata(node)
       metadata.record(.loggedIn)
+      metadata.clusterID = hasID ? "north" : nil
       let xml = DomainXML.metadataXML(metadata).replacing(/<(\/?)/) { "<\($0.1)f:" }
         .replacing("<f:node ", with: "<f:node xmlns:f='urn:dcosforge:mark:1' ")
       return """
@@ -31,7 +35,7 @@ import Testing
       let script = """
         exec 2>&1; export HOME=$PWD DCOSFORGE_STATE_DIR=$PWD/state
         "$1" init --name \(Samples.spec.name) --cidr \(subnet).0/24 2>/dev/null
-        sed -i "s|qemu:///system|test://$PWD/host.xml|; /^ *url:/d; /^id:/d" dcosforge.yaml
+        sed -i "s|qemu:///system|test://$PWD/host.xml|; /^ *url:/d; \(idEdit)" dcosforge.yaml
         status=0; "$1" \(line) || status=$?
         ! grep -rs 'PRIVATE KEY' state
         echo $status
@@ -49,6 +53,14 @@ import Testing
   func commandsRefuseToActOnAnotherClusterThatHasTheSameName(_ line: String) async throws {
     let (text, exit) = try await run(line, subnet: "10.2.0")
     #expect(exit == "8" && text.contains("choose another name"), "\(text)")
+  }
+
+  @Test(arguments: [
+    "destroy --yes", "wipe --all --force --yes", "stop --force --yes", "disks delete --all --yes",
+  ])
+  func commandsRefuseWithNeitherTheKeysNorAnID(_ line: String) async throws {
+    let (text, exit) = try await run(line, subnet: "10.1.1", hasID: false)
+    #expect(exit == "8" && text.contains("if the cluster is yours"), "\(text)")
   }
 
   @Test(arguments: [

@@ -86,6 +86,22 @@ import Testing
     #expect(ClusterOwnership(spec, keys: Samples.wanted().keys, domains: domains).refusal == nil)
   }
 
+  @Test(arguments: [nil, "a"] as [String?])
+  func advisedIDIdentifiesOnlyVMsThatRecordNone(ofVMs: String?) {
+    var spec = Samples.spec
+    spec.id = ofVMs
+    let domains = Samples.complete(Samples.wanted(spec)).domains
+    spec.id = nil
+    let own = ClusterOwnership(spec, keys: Samples.wanted().keys, domains: domains)
+    #expect(own.unidentifiedRefusal == nil)
+    let keys = ClusterKeys(userPublicLine: "other", hosts: [:])
+    let stranger = ClusterOwnership(spec, keys: keys, domains: domains)
+    #expect(stranger.unidentifiedRefusal?.advice.contains("id: \(own.substituteID)") == true)
+    spec.id = own.substituteID
+    let owner = ClusterOwnership(spec, keys: keys, domains: domains)
+    #expect(owner.unidentifiedRefusal == nil && (owner.refusal == nil) == (ofVMs == nil))
+  }
+
   @Test func upRecordsAClusterIDAddedToTheClusterFileInVMMetadata() throws {
     var bench = try bench(until: .health)
     bench.spec.id = "north"

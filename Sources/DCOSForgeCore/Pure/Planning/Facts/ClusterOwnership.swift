@@ -69,7 +69,8 @@ package struct ClusterOwnership: Sendable {
 
   private func isOwn(_ vmMetadata: [VMMetadata], comparingIDs: Bool) -> Bool {
     let hasKey = vmMetadata.contains { hasUserKey(of: $0) || hasHostKey(of: $0) }
-    let hasID = vmMetadata.contains { $0.clusterID == spec.id }
+    let isClaimed = spec.id == substituteID
+    let hasID = vmMetadata.contains { $0.clusterID == spec.id || $0.clusterID == nil && isClaimed }
     guard vmMetadata.contains(where: isInFile) else {
       // No VM matches the cluster file. That is legitimate if all agents were removed from it, and
       // the other nodes have no VM or were not created by dcosforge.
@@ -84,6 +85,19 @@ package struct ClusterOwnership: Sendable {
 
   package var missingKeys: ForgeError? {
     vmMetadata.isEmpty || hasAnyKey ? nil : missingUserKey(on: spec.name)
+  }
+
+  /// The `id` that identifies VMs which record none, for an owner who has lost every key.
+  var substituteID: String {
+    let userKey = vmMetadata.compactMap { $0.parts[.userKey] }.min() ?? ""
+    return "key-" + Blueprint.short(Blueprint.digest([userKey]))
+  }
+
+  /// A refusal if only names and addresses match, which two users of the defaults have in common.
+  package var unidentifiedRefusal: ForgeError? {
+    guard spec.id == nil, var error = missingKeys?.asRefusal else { return nil }
+    error.next.append(.edit("if the cluster is yours, put `id: \(substituteID)` into its file"))
+    return error
   }
 
   /// An error if no node can be inspected, because the VMs are foreign or all keys are missing.
