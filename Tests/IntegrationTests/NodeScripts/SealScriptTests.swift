@@ -10,7 +10,7 @@ import Testing
 @Suite(.limited(.io), .needs(.sandbox)) struct SealScriptTests {
   private func sandbox() throws -> NodeSandbox {
     let sandbox = try NodeSandbox()
-    try sandbox.link(["find", "shred", "sync"])
+    try sandbox.link(["find", "grep", "shred", "sync"])
     try sandbox.program(
       "usr/local/sbin/systemd-run", "echo \"systemd-run $*\" >>/var/stub/calls\n")
     try sandbox.unit("systemd-random-seed", active: "active")
@@ -41,6 +41,7 @@ import Testing
     "etc/ssh/sshd_config", "var/lib/cloud/seed/nocloud/meta-data", "etc/docker/daemon.json",
     "etc/sysconfig/network-scripts/ifcfg-lo", "etc/netplan/01-own.yaml",
     "root/.ssh/authorized_keys", "etc/modules-load.d/dcosforge-overlay.conf",
+    "etc/dcosforge-proxy.env", "etc/yum.repos.d/dcosforge-site.repo",
   ]
 
   @Test func turningADiskIntoAPreparedLayerRemovesOnlyVMSpecificFilesAndPowersOffTheVM()
@@ -65,7 +66,10 @@ import Testing
     let sandbox = try sandbox()
     let secrets = [
       "etc/ssh/ssh_host_ed25519_key", "var/lib/cloud/instances/c-n-1/user-data.txt",
+      "var/lib/dcosforge/log/yum.log", "etc/dcosforge-proxy.env",
+      "etc/yum.repos.d/dcosforge-site.repo",
     ]
+    for path in secrets { try sandbox.write(path, "own http://jo:secret@proxy:3128\n") }
     let manager = FileManager.default
     for (index, path) in secrets.enumerated() {
       try manager.linkItem(
@@ -76,6 +80,7 @@ import Testing
     for index in secrets.indices {
       let data = try Data(contentsOf: sandbox.root.appendingPathComponent("var/block-\(index)"))
       #expect(!data.isEmpty && !data.starts(with: Data("own".utf8)))
+      #expect(sandbox.read(secrets[index]) == nil)
     }
   }
 
