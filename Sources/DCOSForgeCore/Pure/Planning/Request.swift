@@ -98,6 +98,10 @@ package struct Request: Hashable, Sendable {
     }
   }
 
+  /// Whether this is any round of `repair`, which often runs unattended with an outdated cluster
+  /// file. It therefore applies no change of `network.allow`.
+  package var isRepair: Bool { if case .repair = action { true } else { false } }
+
   package var extent: RunExtent {
     switch action {
     case .up(let extent), .wipe(_, let extent): extent

@@ -144,6 +144,15 @@ import Testing
     #expect(bench.cluster.state.nodes.allSatisfy { $0.filter == filter && !$0.isFilterErased })
   }
 
+  @Test func repairThatOnlyStartsVMsDoesNotReadmitARemovedEntry() throws {
+    var bench = try Bench.installed()
+    let filter = PacketFilter(bench.spec)
+    bench.spec.network.allowed = [Samples.allowed("192.0.2.0/24")]
+    bench.cluster.powerOff(agent)
+    #expect(try run(.repair(.start), bench).status == .success)
+    #expect(try bench.node("lxb001").isUp && bench.node("lxb001").filter == filter)
+  }
+
   @Test func changedAllowListNeedsConsentOnAgentsThatTheRunDoesNotInspect() throws {
     var bench = try Bench.installed()
     bench.spec.network.allowed = [Samples.allowed("192.0.2.0/24", roles: [.agent])]

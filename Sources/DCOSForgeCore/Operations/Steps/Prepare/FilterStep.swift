@@ -61,7 +61,7 @@ extension StepContext {
     async throws(ForgeError) -> FilterReport
   {
     var request = FilterRequest(filter, for: node, ssh: spec.ssh, closes: closes)
-    request.keepsAllowList = blueprint.request.command.keepsAllowList
+    request.keepsAllowList = blueprint.request.isRepair
     let result = try await run(.setFilter(request), on: node, timeout: connections.queryTimeout * 2)
     let report = try FilterReport(result, on: node.name)
     let isAsRequested =

@@ -2,11 +2,6 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-extension Command {
-  /// Whether nodes keep their `network.allow`, as an unattended run may have an outdated file.
-  package var keepsAllowList: Bool { self == .repair }
-}
-
 /// The planner for the nodes' packet filters.
 ///
 /// A node that is in use and has never had a filter is closed only by `up`, with consent. So is one
@@ -59,7 +54,7 @@ struct FilterPlanner {
     }
   }
 
-  private var keepsAllowList: Bool { inventory.request.command.keepsAllowList }
+  private var keepsAllowList: Bool { inventory.request.isRepair }
 
   private func need(of nodeState: NodeState, _ filter: PacketFilter) -> Need? {
     guard let facts = nodeState.facts else {
