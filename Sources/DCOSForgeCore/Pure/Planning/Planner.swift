@@ -32,8 +32,7 @@ package struct Planner: Sendable {
         NodeSpec(name: $0.metadata.node, role: $0.metadata.role, address: $0.metadata.address)
       }
     }
-    wanted = wanted.completed(from: observed).honoringRevocations(
-      in: observed, for: request.command)
+    wanted = wanted.completed(from: observed).honoringRevocations(in: observed, for: request)
     let blueprint = Blueprint(wanted, request, replacement)
     let spec = wanted.spec
     let inventory = ClusterInventory(blueprint, observed)

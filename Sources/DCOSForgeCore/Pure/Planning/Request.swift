@@ -99,7 +99,7 @@ package struct Request: Hashable, Sendable {
   }
 
   /// Whether this is any round of `repair`, which often runs unattended with an outdated cluster
-  /// file. It therefore applies no change of `network.allow`.
+  /// file. It applies no change of `network.allow`, and is never the first to revoke a key.
   package var isRepair: Bool { if case .repair = action { true } else { false } }
 
   package var extent: RunExtent {

@@ -222,6 +222,23 @@ import Testing
     #expect(bench.cluster.state.nodes.count { $0.keys.file.dropFirst() == [bob] } == 7)
   }
 
+  @Test(arguments: [false, true])
+  func repairDoesNotRevokeANewerKeyThatItsClusterFileLacks(startsAgent: Bool) throws {
+    var bench = try bench()
+    bench.spec.ssh.authorizedKeys = [alice, bob]
+    try bench.up()
+    bench.spec.ssh.authorizedKeys = [alice]
+    if startsAgent { bench.cluster.powerOff(agent) }
+    let wanted = bench.wanted
+    let report = try Simulation.run(on: bench.cluster) {
+      try await Repair(wanted, context: $0.context()).run(delegate: UnattendedDelegate())
+    }.value
+    #expect(report?.status == (startsAgent ? .success : nil))
+    #expect(bench.cluster.state.nodes.allSatisfy { $0.keys.file.contains(bob) })
+    #expect(try bench.metadata("lxb001").revokedKeys.isEmpty)
+    #expect(try bench.up().status == .success && stale(bench) == nil)
+  }
+
   @Test func repairRemovesARevokedKeyThatReappeared() throws {
     let bench = try bench()
     try bench.up()

@@ -8,7 +8,8 @@ package struct Revocations: Hashable, Sendable {
   package internal(set) var revoked: Set<String> = []
   package fileprivate(set) var reauthorized: Set<String> = []
   var warnings: [String] = []
-  /// Whether the cluster file lists a revoked key. It may then also lack that key's successor.
+  /// Whether the cluster file may lack a newer key: it lists a revoked one, or `repair` finds a key
+  /// on the VMs that it does not list.
   fileprivate var isFileOutdated = false
 
   func leavesKeysUnchanged(_ metadata: VMMetadata) -> Bool {
@@ -28,7 +29,8 @@ package struct Revocations: Hashable, Sendable {
 extension WantedCluster {
   /// Returns the cluster with the revocations that the VMs' metadata records. Every command except
   /// `up` also drops the revoked keys from `ssh.authorized_keys`.
-  func honoringRevocations(in observed: ObservedCluster, for command: Command) -> WantedCluster {
+  func honoringRevocations(in observed: ObservedCluster, for request: Request) -> WantedCluster {
+    let command = request.command
     let vms = ClusterIdentity(spec).owned(among: observed.domains).map(\.metadata)
     let vmMetadata = vms.isEmpty ? observed.keptDisks.compactMap(\.metadata) : vms
     let recorded = Set(vmMetadata.flatMap(\.revokedKeys))
@@ -55,6 +57,12 @@ extension WantedCluster {
       }
       own.revoked.remove(key)
       return true
+    }
+    if request.isRepair, !own.isFileOutdated, !own.revoked.isSubset(of: recorded) {
+      own.warnings.append(
+        "ssh.authorized_keys is not applied: it lacks a key that the nodes accept; "
+          + "\(dcosforge: "up") revokes that key")
+      own.isFileOutdated = true
     }
     if own.isFileOutdated { own.revoked = recorded }
     wanted.revocations = own
