@@ -236,7 +236,8 @@ extension StepCatalogTests {
     var proxied = Samples.wanted().adding("use_proxy: 'true'")
     proxied.spec.nodes[4].attributes = ["rack:r2"]
     let plans = [
-      Planner(rotating, observed: full, Request(.snapshot(.updateKeys, name: "a"))).plan(),
+      Planner(rotating, observed: full, Request(.snapshot(.updateKeys(filtered: []), name: "a")))
+        .plan(),
       Planner(proxied, observed: stale).plan(),
       migrationPlan, Samples.plan(.up(), on: lost), Planner(resized, observed: failed).plan(),
       Samples.plan(.snapshot(.restore, name: "a"), on: poolless),

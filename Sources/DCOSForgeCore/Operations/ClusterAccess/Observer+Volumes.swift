@@ -4,7 +4,7 @@ import ForgePlanning
 
 extension Observer {
   /// A short timeout, because the operator is waiting for the prompt and a node may be down.
-  private static let volumeLoginTimeout = Duration.seconds(5)
+  static let briefLoginTimeout = Duration.seconds(5)
 
   /// Adds to `observed` whether the nodes' running VMs have DC/OS, and their persistent volumes.
   /// Mesos is not asked, because it may still list the agent that such a VM has replaced.
@@ -19,7 +19,7 @@ extension Observer {
       .filter { $0.role.isAgent || unfinished.contains($0.name) }
     let mesos = MesosClient(spec, connections: connections)
     let answers = await connections.onEach(asked) { (node) async throws(ForgeError) in
-      _ = try await connections.connection(to: node, timeout: Self.volumeLoginTimeout)
+      _ = try await connections.connection(to: node, timeout: Self.briefLoginTimeout)
       return (
         facts: unfinished.contains(node.name) ? await readFacts(node) : nil,
         agent: node.role.isAgent ? try? await mesos.state(of: node) : nil
@@ -58,7 +58,7 @@ extension Observer {
     }
     let states = await connections.onEach(asked.filter(mayBeReachable)) {
       (agent) async throws(ForgeError) in
-      _ = try await connections.connection(to: agent, timeout: Self.volumeLoginTimeout)
+      _ = try await connections.connection(to: agent, timeout: Self.briefLoginTimeout)
       return try await mesos.state(of: agent)
     }
     observed.agents.merge(states.compactMapValues { try? $0.get() }) { $1 }
@@ -67,7 +67,7 @@ extension Observer {
       || keptDisks.contains { $0.metadata?.mayHaveVolumes == true }
     guard isIncomplete else { return }
     for master in spec.nodes(.master).filter(mayBeReachable)
-    where (try? await connections.connection(to: master, timeout: Self.volumeLoginTimeout)) != nil {
+    where (try? await connections.connection(to: master, timeout: Self.briefLoginTimeout)) != nil {
       // One master's response is enough, because every master forwards the query to the same Mesos
       // leader.
       let list = try? await mesos.agents(via: master)

@@ -38,7 +38,8 @@ package struct Request: Hashable, Sendable {
     case discard(id: String)
     case start
     /// The update of SSH keys, because a stopped or reverted VM may still accept a revoked key.
-    case updateKeys
+    /// The nodes in `filtered` had a packet filter before a restore, and get it back.
+    case updateKeys(filtered: Set<NodeName>)
   }
 
   package private(set) var action: Action
@@ -123,6 +124,10 @@ package struct Request: Hashable, Sendable {
 
   package var rebooting: Set<NodeName> {
     if case .repair(.machines(let nodes)) = action { nodes } else { [] }
+  }
+
+  package var filteredBeforeRestore: Set<NodeName> {
+    if case .snapshot(.updateKeys(let nodes), _) = action { nodes } else { [] }
   }
 
   /// Returns the requests that carry out this one, in order, once its plan is confirmed. Each is

@@ -257,6 +257,23 @@ import Testing
     #expect(bench.cluster.state.nodes.allSatisfy { $0.filter == PacketFilter(bench.spec) })
   }
 
+  @Test(arguments: [false, true])
+  func restoredSnapshotOfOpenNodesLeavesMastersAndAgentsAsClosedAsTheyWere(isClosed: Bool) throws {
+    let bench = try openCluster()
+    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    _ = try Simulation.run(on: bench.cluster) {
+      let snapshots = Snapshots(spec, keys: keys, context: $0.context())
+      try await snapshots.create("open")
+      try await snapshots.awaitHealth()
+    }
+    if isClosed { #expect(try bench.up(yes: true).status == .success) }
+    _ = try Simulation.run(on: bench.cluster) {
+      try await Snapshots(spec, keys: keys, context: $0.context()).restore("open")
+    }
+    let closed = bench.cluster.state.nodes.filter { $0.filter != nil }.map(\.name)
+    #expect(Set(closed) == Set(isClosed ? spec.members.map(\.name) : []))
+  }
+
   @Test func clientsInContainersAndOnAPublicAgentsTaskPortsAreNotCut() {
     let report = FilterReport(
       .absent, isInUse: true,

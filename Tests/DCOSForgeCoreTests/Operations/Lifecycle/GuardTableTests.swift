@@ -46,7 +46,7 @@ import Testing
     let backup = BackupArchive(
       path: "", file: .placeholder, clusterID: "simulated", release: "1.11.2")
     let phases: [Request.SnapshotPhase] = [
-      .create(id: "a"), .restore, .delete, .discard(id: "a"), .start, .updateKeys,
+      .create(id: "a"), .restore, .delete, .discard(id: "a"), .start, .updateKeys(filtered: []),
     ]
     let actions: [Request.Action] = [
       .up(), .wipe(nodes, .machines(of: nodes)), .wipe(nodes, .cluster(until: .health)),

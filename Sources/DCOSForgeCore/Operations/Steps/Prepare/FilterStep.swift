@@ -60,13 +60,15 @@ extension StepContext {
   fileprivate func load(_ filter: PacketFilter, on node: NodeSpec, closes: Bool)
     async throws(ForgeError) -> FilterReport
   {
-    var request = FilterRequest(filter, for: node, ssh: spec.ssh, closes: closes)
+    let wasFiltered = blueprint.request.filteredBeforeRestore.contains(node.name)
+    var request = FilterRequest(filter, for: node, ssh: spec.ssh, closes: closes || wasFiltered)
+    request.wasFiltered = wasFiltered
     request.keepsAllowList = blueprint.request.isRepair
     let result = try await run(.setFilter(request), on: node, timeout: connections.queryTimeout * 2)
     let report = try FilterReport(result, on: node.name)
     let isAsRequested =
       switch report.state {
-      case .absent: !(report.isInUse && closes)
+      case .absent: !(report.isInUse && request.closes)
       case .unloaded: false
       case .loaded(let digest): digest == filter.digest || request.keepsAllowList
       }

@@ -49,7 +49,7 @@ package struct Snapshots: Sendable {
       let start = try await finish(.start)
       return report.status == .success ? start : report
     }.check()
-    try await updateKeys(name, to: wanted, delegate)
+    try await updateKeys(name, to: wanted, filtered: [], delegate)
   }
 
   package func restore(_ name: String, delegate: some RunDelegate) async throws {
@@ -61,7 +61,8 @@ package struct Snapshots: Sendable {
       var current = wanted
       current.keys = wanted.keys.reinstatingHostKeys(of: vms)
       current.otherUserKeys = prepared.blueprint.wanted.otherUserKeys
-      return try await updateKeys(name, to: current, delegate)
+      return try await updateKeys(
+        name, to: current, filtered: prepared.observed.filteredNodes, delegate)
     }
     throw ForgeError(
       .refused, "was restored, but to a time before this state directory was adopted",
@@ -84,10 +85,11 @@ package struct Snapshots: Sendable {
     try await PlanRunner(context, delegate).run(try await prepare(.delete, name)).check()
   }
 
-  private func updateKeys(_ name: String, to wanted: WantedCluster, _ delegate: some RunDelegate)
-    async throws
-  {
-    let workflow = Workflow(Request(.snapshot(.updateKeys, name: name)), wanted, context: context)
+  private func updateKeys(
+    _ name: String, to wanted: WantedCluster, filtered: Set<NodeName>, _ delegate: some RunDelegate
+  ) async throws {
+    let request = Request(.snapshot(.updateKeys(filtered: filtered), name: name))
+    let workflow = Workflow(request, wanted, context: context)
     for isLast in [false, true] {
       let prepared = try await workflow.prepare()
       guard !prepared.plan.steps.isEmpty else { return }

@@ -10,6 +10,8 @@ package struct FilterRequest: Hashable, Sendable {
   var sshPort: Int
   /// Whether the operator has agreed to filter a node that is in use and has no filter yet.
   package var closes: Bool
+  /// Whether the node had a filter before a snapshot was restored, so closing it cuts no client.
+  package var wasFiltered = false
   /// Whether a node that has saved a filter with another `network.allow` loads that one instead.
   package var keepsAllowList = false
 
