@@ -36,8 +36,8 @@ def services(version):
     late_check = ["clock"] if branch >= (1, 12) else []
     net_waits = ["clock", "interface", *BOOTSTRAP]
     net_waits += ["direct-session"] if release.since(version, b1_11=9, b1_12=2) else []
-    agent_waits = [SPARTAN, TELEGRAF] if version >= (2, 1, 2) else [SPARTAN]
-    telegraf_waits = [LEADER] if release.since(version, b2_0=6, b2_1=2) else []
+    agent_waits = [SPARTAN, TELEGRAF] if release.since(version, b1_13=10, b2_1=2) else [SPARTAN]
+    telegraf_waits = [LEADER] if release.since(version, b1_13=10, b2_0=6, b2_1=1) else []
     checks_waits = [SPARTAN] if version >= (1, 12, 4) else []
     checks_waits += BOOTSTRAP if branch >= (1, 13) else []
     metrics = ("Metrics", BOOTSTRAP_ZNODE, f"{STANDIN} simple metrics")

@@ -163,6 +163,22 @@ import Testing
       ])
   }
 
+  @Test(arguments: [NodeRole.agent, .publicAgent])
+  func waitsOfAndForTelegrafAreInExactlyTheReleasesThatHaveThem(_ role: NodeRole) {
+    func releases(where prefix: String, needs need: DCOSUnit.Need) -> String {
+      let found = UpgradePaths.releases.filter { version in
+        DCOSUnit.list(for: role, version).contains {
+          $0.name.hasPrefix(prefix) && $0.needs.contains(need)
+        }
+      }
+      return found.sorted().map(\.description).joined(separator: " ")
+    }
+    let agent = releases(where: "dcos-mesos-slave", needs: .unit("dcos-telegraf.service"))
+    #expect(agent == "1.13.10 2.1.2 2.1.3 2.2.0 2.2.1")
+    let telegraf = releases(where: "dcos-telegraf", needs: .masters(.mesosMaster))
+    #expect(telegraf == "1.13.10 2.0.6 2.1.1 2.1.2 2.1.3 2.2.0 2.2.1")
+  }
+
   @Test func everySystemdUnitThatAHealthCheckWatchesExistsInEachTestedRelease() {
     for version in [DCOSVersion(1, 11, 0), DCOSVersion(1, 13, 9), DCOSVersion(2, 2, 1)] {
       for role in NodeRole.allCases {

@@ -86,10 +86,17 @@ class Tables(unittest.TestCase):
         text = units.unit_text("dcos-checks-poststart.service", (1, 11, 13))
         self.assertNotRegex(text, "(?m)^(Type|Restart)=")
 
-    def test_the_agent_needs_telegraf_from_2_1_2(self):
-        for version, needed in (("2.0.6", False), ("2.1.0", False), ("2.1.2", True)):
+    def test_the_agent_needs_telegraf_in_1_13_10_and_from_2_1_2(self):
+        for version in ("1.13.9", "1.13.10", "2.0.6", "2.1.1", "2.1.2", "2.2.0"):
             text = units.unit_text("dcos-mesos-slave.service", release.parse(version))
+            needed = version in ("1.13.10", "2.1.2", "2.2.0")
             self.assertEqual(units.TELEGRAF in text, needed, version)
+
+    def test_telegraf_needs_a_leader_in_1_13_10_in_2_0_6_and_from_2_1_1(self):
+        for version in ("1.13.9", "1.13.10", "2.0.5", "2.0.6", "2.1.0", "2.1.1"):
+            text = units.unit_text("dcos-telegraf.service", release.parse(version))
+            needed = version in ("1.13.10", "2.0.6", "2.1.1")
+            self.assertEqual(units.LEADER in text, needed, version)
 
     def test_the_database_settings_are_not_retried_from_2_2(self):
         for version, line in (("2.1.2", "Restart=on-failure"), ("2.2.0", "Type=oneshot")):

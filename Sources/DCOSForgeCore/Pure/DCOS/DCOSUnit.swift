@@ -205,8 +205,13 @@ extension DCOSVersion {
   fileprivate var netReadsClusterID: Bool {
     self >= DCOSVersion(1, 12, 2) || (major, minor) == (1, 11) && patch >= 9
   }
-  fileprivate var agentAwaitsTelegraf: Bool { self >= DCOSVersion(2, 1, 2) }
+  fileprivate var agentAwaitsTelegraf: Bool {
+    self >= DCOSVersion(2, 1, 2) || (major, minor) == (1, 13) && patch >= 10
+  }
   fileprivate var telegrafAwaitsLeader: Bool {
-    agentAwaitsTelegraf || (major, minor) == (2, 0) && patch >= 6
+    switch (major, minor, patch) {
+    case (1, 13, 10...), (2, 0, 6...): true
+    default: self >= DCOSVersion(2, 1, 1)
+    }
   }
 }
