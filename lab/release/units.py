@@ -136,7 +136,9 @@ def relations(name: str, version: tuple[int, int, int]) -> list[str]:
         ("dcos-calico-confd", bird, (2, 1)),
         *((f"dcos-calico-{part}", calico, (2, 1, 2))
           for part in ("bird", "confd", "felix", "libnetwork-plugin")),
-        ("dcos-calico-libnetwork-plugin", "After=dcos-calico-felix.service", (2, 1, 2)),
+        ("dcos-calico-libnetwork-plugin", "After=dcos-calico-felix.service",
+         release.NEVER if version == (2, 2, 0) else (2, 1, 2)),
+        ("dcos-etcd", calico, (2, 1, 3) if version < (2, 2) else release.NEVER),
         ("dcos-bouncer", "After=dcos-cockroach.service", (2, 1, 2)),
         ("dcos-cockroach", "After=dcos-exhibitor.service", (2, 1, 2)),
         ("dcos-cockroach", f"Wants={config_change}", (2, 2)),

@@ -98,6 +98,14 @@ class Tables(unittest.TestCase):
             needed = version in ("1.13.10", "2.0.6", "2.1.1")
             self.assertEqual(units.LEADER in text, needed, version)
 
+    def test_changes_of_branch_2_1_reach_2_2_late_or_never(self):
+        for version in ("2.1.1", "2.1.2", "2.1.3", "2.2.0", "2.2.1"):
+            parsed = release.parse(version)
+            etcd = units.unit_text("dcos-etcd.service", parsed)
+            self.assertEqual("calico_enabled" in etcd, version == "2.1.3", version)
+            plugin = units.unit_text("dcos-calico-libnetwork-plugin.service", parsed)
+            self.assertEqual("After=" in plugin, version not in ("2.1.1", "2.2.0"), version)
+
     def test_the_database_settings_are_not_retried_from_2_2(self):
         for version, line in (("2.1.2", "Restart=on-failure"), ("2.2.0", "Type=oneshot")):
             text = units.unit_text("dcos-cockroachdb-config-change.service", release.parse(version))
