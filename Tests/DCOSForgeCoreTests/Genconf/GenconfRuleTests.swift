@@ -114,6 +114,10 @@ import Testing
       ),
       ([("calico_network_cidr", "9.0.0.0/24"), ("calico_enabled", "false")], "2.1.2", []),
       (
+        [("calico_network_cidr", "9.0.0.0/24"), ("calico_enabled", "false")], "2.1.1",
+        ["calico_network_cidr", "dcos_overlay_enable", "dcos_overlay_network"]
+      ),
+      (
         [("calico_network_cidr", "9.0.0.0/24")], "2.1.2",
         ["calico_enabled", "calico_network_cidr", "dcos_overlay_enable", "dcos_overlay_network"]
       ),

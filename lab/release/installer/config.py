@@ -205,16 +205,18 @@ BOOLEANS = {
         dcos_l4lb_enable_ipv6 enable_lb dcos_net_rest_enable dcos_net_watchdog master_dns_bindall
         dcos_overlay_enable adminrouter_tls_1_0_enabled adminrouter_tls_1_1_enabled
         adminrouter_tls_1_2_enabled""",
-    (1, 12): "log_offers enable_mesos_ipv6_discovery enable_mesos_input_plugin",
+    (1, 12): "log_offers enable_mesos_ipv6_discovery",
+    (1, 12, 2): "enable_mesos_input_plugin",
     (1, 13): "auth_cookie_secure_flag mesos_seccomp_enabled",
     (2, 0): "exhibitor_tls_enabled exhibitor_tls_required mesos_docker_volume_chown",
-    (2, 1): "calico_enabled mesos_cgroups_enable_cfs calico_vxlan_enabled",
+    (2, 1): "mesos_cgroups_enable_cfs calico_vxlan_enabled",
+    (2, 1, 2): "calico_enabled",
 }
 
 
 def rules(version):
     """The check of each parameter that this release knows and this stand-in looks at."""
-    table = {name: boolean for first, names in BOOLEANS.items() if version[:2] >= first
+    table = {name: boolean for first, names in BOOLEANS.items() if version >= first
              for name in names.split()}
     table |= {
         "bootstrap_url": no_end_slash,

@@ -106,7 +106,8 @@ def node_settings(values, version):
 def switches(values: dict[str, str], version: tuple[int, int, int]) -> list[str]:
     """The empty files in etc/ without which systemd skips a unit."""
     collects = "true" if version[:2] >= (2, 2) else "false"
-    calico = version[:2] >= (2, 1) and values.get("calico_enabled", "true") == "true"
+    is_disabled = version >= (2, 1, 2) and values.get("calico_enabled") == "false"
+    calico = version[:2] >= (2, 1) and not is_disabled
     table = {
         "docker_gc_enabled": values.get("enable_docker_gc", collects) == "true",
         "calico/calico_enabled": calico,

@@ -63,7 +63,7 @@ extension GenconfSpan {
   static let v2_0 = GenconfSpan(from: [DCOSVersion(2, 0, 0)])
   static let v2_1 = GenconfSpan(from: [DCOSVersion(2, 1, 0)])
   /// The versions with `calico_enabled`.
-  static let calicoSwitch = GenconfSpan(from: [DCOSVersion(2, 1, 1)])
+  static let calicoSwitch = GenconfSpan(from: [DCOSVersion(2, 1, 2)])
   static let v2_2 = GenconfSpan(from: [DCOSVersion(2, 2, 0)])
   /// The versions with `dcos_overlay_network_json` and the parameters for the Mesos log files.
   static let backported9 = GenconfSpan(from: [DCOSVersion(1, 11, 9), DCOSVersion(1, 12, 2)])
