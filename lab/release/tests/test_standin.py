@@ -10,12 +10,20 @@ import world
 sys.path.insert(0, f"{world.RELEASE}/node")
 
 from standin import cron, web  # noqa: E402
+from standin.frameworks import constraints  # noqa: E402
 
 
 def following(expression, after):
     """The same in words, to the minute."""
     start = calendar.timegm(time.strptime(after, "%Y-%m-%d %H:%M"))
     return time.strftime("%Y-%m-%d %H:%M", time.gmtime(cron.following(expression, start)))
+
+
+class Constraints(unittest.TestCase):
+    def test_an_agent_without_a_region_is_unlike_any(self):
+        constraint = ["@region", "UNLIKE", "^$"]
+        constraints.validate(constraint)
+        self.assertTrue(constraints.is_met(constraint, constraints.Placement("a", {}), []))
 
 
 class Cron(unittest.TestCase):

@@ -154,6 +154,13 @@ import Testing
     #expect(record.ended - record.started < .seconds(15))
   }
 
+  @Test func trialAppAcceptsAgentsWithGPUsAndInAnyRegion() {
+    let request = TrialRequest(.check, run: "up-1", at: agents[0].address)
+    let app = request.definition("/a", on: "b")
+    #expect(app.contains(#"[["hostname","CLUSTER","b"],["@region","UNLIKE","^$"]]"#))
+    #expect(app.contains(#""GPU_SCHEDULING_BEHAVIOR":"unrestricted""#))
+  }
+
   @Test(arguments: [401, 403, 503])
   func trialTaskLaunchRetriesAnUnavailableMarathonButStopsWhenUnauthorized(
     status: Int

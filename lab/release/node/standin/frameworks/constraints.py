@@ -17,7 +17,7 @@ class Placement(NamedTuple):
 
 def validate(constraint: object) -> None:
     match constraint:
-        case ["@region" | "@zone", *_]:
+        case ["@region" | "@zone", operator, *_] if operator != "UNLIKE":
             raise invalid("/constraints", "the stand-in has no fault domains")
         case [str(), "UNIQUE" | "CLUSTER"] | [str(), "CLUSTER" | "IS", str()]:
             pass

@@ -85,9 +85,13 @@ package struct TrialRequest: Hashable, Sendable {
       ], files: [PackageResources.capture_sh, PackageResources.trial_sh])
   }
 
-  private func definition(_ id: String, on hostname: String) -> String {
+  /// Returns an app that fits any kind of agent. Marathon keeps agents with GPUs from apps without
+  /// that label, and other regions from apps without a constraint on `@region`
+  /// (`ResourceMatcher.scala`). Every agent meets this one, even without a region.
+  func definition(_ id: String, on hostname: String) -> String {
     let app = Definition(
-      id: id, constraints: [["hostname", "CLUSTER", hostname]], labels: [Self.label: run])
+      id: id, constraints: [["hostname", "CLUSTER", hostname], ["@region", "UNLIKE", "^$"]],
+      labels: [Self.label: run, "GPU_SCHEDULING_BEHAVIOR": "unrestricted"])
     return (try? app.lineJSON()) ?? ""
   }
 }
