@@ -1,4 +1,5 @@
 import Algorithms
+import ForgeDCOS
 package import ForgeEngine
 package import ForgeModel
 package import ForgeNodeProtocol
@@ -97,6 +98,12 @@ package struct TrialRunner: Sendable {
     var trials = agents.enumerated().map {
       AgentTrial($0.element, id: "\(TrialRequest.prefix)\(run)-\($0.offset)", list)
     }
+    if spec.dcos.version.honorsMaintenance,
+      let schedule = try? await mesos.maintenanceSchedule(via: mesos.master(inRound: round))
+    {
+      let time = context.clock.wallMilliseconds
+      for index in trials.indices { trials[index].observe(schedule, at: time) }
+    }
     let ids = trials.filter { !$0.isDecided }.map(\.id)
     var listed = Set<String>()
     var isRefused = false
@@ -188,6 +195,7 @@ package struct TrialRunner: Sendable {
 private struct AgentTrial {
   let id: String
   let hostname: String
+  private let address: IPv4Address
   /// The result so far, which stands if the trial times out undecided.
   private(set) var result: TrialResult
   private(set) var isDecided: Bool
@@ -207,9 +215,16 @@ private struct AgentTrial {
     if agent?.isActive != true { reason = "the agent is not active in Mesos" }
     if agent?.isDeactivated == true { reason = "the agent is drained or deactivated" }
     self.id = id
+    address = node.address
     hostname = agent?.customHostname ?? node.address.description
     result = TrialResult(node.name, .notTested, reason ?? Self.noOfferReason)
     isDecided = reason != nil
+  }
+
+  mutating func observe(_ schedule: MaintenanceSchedule, at time: Int64) {
+    guard !isDecided, schedule.isUnavailable(address, hostname: hostname, at: time) else { return }
+    result = TrialResult(result.node, .notTested, "the agent is in a maintenance window")
+    isDecided = true
   }
 
   mutating func observe(_ app: TrialReport.App?, at now: Moment) {

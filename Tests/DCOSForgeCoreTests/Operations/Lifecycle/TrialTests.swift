@@ -154,6 +154,41 @@ import Testing
     #expect(record.ended - record.started < .seconds(15))
   }
 
+  @Test(arguments: [DCOSVersion(1, 11, 13), DCOSVersion(1, 13, 10)])
+  mutating func agentInAMaintenanceWindowIsNotTestedWhereMarathonHonorsIt(version: DCOSVersion)
+    throws
+  {
+    bench = try .installed(on: version)
+    let address = agents[0].address
+    bench.cluster.change {
+      $0.ensemble.windows =
+        #"{"windows":[{"machine_ids":[{"hostname":"\#(address)","ip":"\#(address)"}],"#
+        + #""unavailability":{"start":{"nanoseconds":5}}}]}"#
+    }
+    let result = try #require(try diagnose().1.first)
+    if version < DCOSVersion(1, 12, 0) {
+      #expect(result.outcome == .passed)
+    } else {
+      #expect(result.outcome == .notTested)
+      #expect(result.reason == "the agent is in a maintenance window")
+    }
+  }
+
+  @Test func maintenanceWindowCountsFromItsStartToItsEndForItsOwnMachine() {
+    let address = agents[0].address
+    let machine = JSONValue.object(["hostname": .string("a"), "ip": .string("\(address)")])
+    let time = JSONValue.object(["nanoseconds": .integer(5_000_000)])
+    let span = JSONValue.object(["start": time, "duration": time])
+    let window = JSONValue.object(["machine_ids": .array([machine]), "unavailability": span])
+    var schedule = MaintenanceSchedule(windows: [window])
+    schedule.close(agents[1].address, hostname: "b")
+    let times: [Int64] = [4, 5, 9, 10]
+    let inside = times.filter { schedule.isUnavailable(address, hostname: "A", at: $0) }
+    #expect(inside == [5, 9])
+    #expect(!schedule.isUnavailable(address, hostname: "b", at: 5))
+    #expect(schedule.isUnavailable(agents[1].address, hostname: "b", at: 5))
+  }
+
   @Test func trialAppAcceptsAgentsWithGPUsAndInAnyRegion() {
     let request = TrialRequest(.check, run: "up-1", at: agents[0].address)
     let app = request.definition("/a", on: "b")

@@ -40,8 +40,31 @@ package struct MaintenanceSchedule: Hashable, Sendable {
   }
 
   package func hasOperatorsWindow(_ address: IPv4Address, hostname: String) -> Bool {
-    Self.machines(in: others).contains {
-      $0["ip"]?.text == "\(address)" && $0["hostname"]?.text?.lowercased() == hostname.lowercased()
+    operatorsWindow(address, hostname: hostname) != nil
+  }
+
+  /// Returns whether the agent is in a window that has begun and not ended at `time`, in
+  /// milliseconds since 1970 (Marathon's `Availability.scala`).
+  package func isUnavailable(_ address: IPv4Address, hostname: String, at time: Int64) -> Bool {
+    guard let window = operatorsWindow(address, hostname: hostname) else {
+      return closed[address]?.lowercased() == hostname.lowercased()
+    }
+    func milliseconds(_ name: String) -> Int64? {
+      guard case .integer(let count)? = window["unavailability"]?[name]?["nanoseconds"] else {
+        return nil
+      }
+      return Int64(count / 1_000_000)
+    }
+    guard let start = milliseconds("start"), start <= time else { return false }
+    return milliseconds("duration").map { time < start + $0 } ?? true
+  }
+
+  private func operatorsWindow(_ address: IPv4Address, hostname: String) -> JSONValue? {
+    others.first { window in
+      Self.machines(in: [window]).contains { machine in
+        machine["ip"]?.text == "\(address)"
+          && machine["hostname"]?.text?.lowercased() == hostname.lowercased()
+      }
     }
   }
 
