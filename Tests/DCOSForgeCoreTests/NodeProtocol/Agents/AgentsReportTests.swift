@@ -109,6 +109,15 @@ import Testing
     }
   }
 
+  @Test func leaderWithItsOwnHostNameIsReportedByAddress() throws {
+    let url = "http://m2.example:5050/"
+    let info = #"{"get_master":{"master_info":{"address":{"ip":"10.1.1.50","port":5050}}}}"#
+    let listing = try read(
+      at: follower, master: HTTPResult(url: url, text: info),
+      slaves: HTTPResult(url: url, text: SampleOutput.slaves))
+    #expect(listing.source == "10.1.1.50")
+  }
+
   @Test func agentHasNotJoinedIfInactiveWithoutResourcesOrUnlisted() throws {
     let listing = try read(at: leader, slaves: answer(from: leader))
     for (address, word) in [

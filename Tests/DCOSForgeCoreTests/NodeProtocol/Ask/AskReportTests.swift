@@ -103,6 +103,13 @@ import Testing
     #expect(listing.missingAgents(of: spec).map(\.name.description) == ["lxb001", "lxb003"])
   }
 
+  @Test func leaderWithItsOwnHostNameIsMarkedInTheNodeList() throws {
+    let listing = try nodes(
+      HTTPResult(url: "http://m3.example:5050/", text: summary().text),
+      master: #"{"get_master":{"master_info":{"address":{"ip":"10.1.1.51","port":5050}}}}"#)
+    #expect(listing.leader == leader && listing.members.last?.kind == .leader)
+  }
+
   @Test func nodeTableListsMastersEvenWithoutAgentsOrMesosDNS() throws {
     for hosts in [
       HTTPResult(status: 7, http: 0, url: ""), HTTPResult(url: "", text: "[]"),

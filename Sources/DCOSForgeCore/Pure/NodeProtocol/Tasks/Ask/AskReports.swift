@@ -98,7 +98,7 @@ struct MesosSummary {
     if let fault = reading.leaderProblem(proof: proof) {
       throw ForgeError.queryFailure(from: "the Mesos master", on: node, fault)
     }
-    leader = reading.host ?? "\(node.address)"
+    leader = proof.leaderAddress ?? "\(node.address)"
     slaves = answer.slaves
     frameworks = answer.frameworks
   }

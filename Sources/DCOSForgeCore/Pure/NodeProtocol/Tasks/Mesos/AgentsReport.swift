@@ -158,7 +158,7 @@ package struct AgentsReport: Hashable, Sendable {
       isFromMaster = master.status == 0
       return
     }
-    let leader = slaves.host ?? address.description
+    let leader = master.leaderAddress ?? address.description
     let agents = answer.slaves.map { slave in
       var agent = Agent(
         hostname: slave.address, id: slave.id, isActive: slave.active,

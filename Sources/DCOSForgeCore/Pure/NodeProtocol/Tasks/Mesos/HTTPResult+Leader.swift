@@ -1,9 +1,19 @@
+import ForgeModel
+import ForgeSupport
+
 extension HTTPResult {
   /// The host that finally responded, after redirects.
   var host: String? {
     guard let start = url.firstRange(of: "//")?.upperBound else { return nil }
     let host = url[start...].prefix { $0 != ":" && $0 != "/" }
     return host.isEmpty ? nil : String(host)
+  }
+
+  /// The leader's address in this response to `GET_MASTER`, or else the host that responded. A
+  /// redirect has the leader's host name, which `MESOS_HOSTNAME` may have changed.
+  var leaderAddress: String? {
+    let info = ReportText.decode(JSONValue.self, from: text)?["get_master"]?["master_info"]
+    return info?["address"]?["ip"]?.text.flatMap { IPv4Address($0) }?.description ?? host
   }
 
   /// Returns why this list from a Mesos master cannot be trusted, or nil if it can. An elected
