@@ -85,10 +85,9 @@ package struct TrialRunner: Sendable {
     await Self.poll(context, for: Self.leaderTimeout) {
       if let read = try? await mesos.agents(via: mesos.master(inRound: round)) { list = read }
       if list.agents == nil { round += 1 }
-      // The leader may also await an earlier agent at the address of a registered one.
-      let missing = agents.filter { list.agents(at: $0.address).isEmpty }
-      return list.agents != nil
-        && Set(list.awaited).isDisjoint(with: missing.map(\.address.description))
+      // Any awaited agent may be a missing one, because Mesos does not list its address.
+      let isComplete = agents.allSatisfy { !list.agents(at: $0.address).isEmpty }
+      return list.agents != nil && (isComplete || list.awaited.isEmpty)
     }
     if list.agents == nil { blockingReason = "cannot list the agents: \(list.source)".printable }
   }

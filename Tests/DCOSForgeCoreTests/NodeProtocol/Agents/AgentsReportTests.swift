@@ -42,7 +42,14 @@ import Testing
   {
     let text = #"{"slaves":[],"recovered_slaves":[{"id":"d2-S0","hostname":"10.1.1.13"},{}]}"#
     let listing = try read(at: leader, slaves: answer(from: leader, text))
-    #expect(listing.agents == [] && listing.awaited == ["10.1.1.13"])
+    #expect(listing.agents == [] && listing.awaits(agent, id: nil))
+    #expect(!listing.awaits(follower, id: nil))
+  }
+
+  @Test func awaitedAgentWithItsOwnHostNameIsRecognizedByItsID() throws {
+    let text = #"{"slaves":[],"recovered_slaves":[{"id":"d2-S0","hostname":"a1.example"}]}"#
+    let listing = try read(at: leader, slaves: answer(from: leader, text))
+    #expect(listing.awaits(agent, id: "d2-S0") && !listing.awaits(agent, id: "d2-S1"))
   }
 
   private struct Share {

@@ -113,8 +113,8 @@ struct AgentMaintenance {
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action
   ) async throws(ForgeError) {
     let transition = AgentTransition(
-      agent: agent.name, address: agent.address, failure: failure, alternative: alternative,
-      recordsDrain: recordsDrain && agent.existing == nil)
+      agent: agent.name, address: agent.address, id: id, failure: failure,
+      alternative: alternative, recordsDrain: recordsDrain && agent.existing == nil)
     try await transition.run(
       context.limited(to: context.limits.join),
       list: { (master, _) async throws(ForgeError) in

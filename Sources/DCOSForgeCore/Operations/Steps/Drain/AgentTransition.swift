@@ -11,6 +11,8 @@ import ForgeSupport
 struct AgentTransition {
   let agent: NodeName
   let address: IPv4Address
+  /// The agent's Mesos ID, by which a new leader awaits an agent that has its own host name.
+  let id: String?
   let failure: String
   /// The advice to append to the error if the transition fails.
   var alternative = ""
@@ -95,7 +97,7 @@ struct AgentTransition {
     func action(on list: AgentsReport, from master: NodeSpec) async -> Action {
       let listed = list.agents(at: address).first
       isDeactivated = listed?.isDeactivated ?? isDeactivated
-      if listed == nil, canReregister, list.awaited.contains(address.description) {
+      if listed == nil, canReregister, list.awaits(address, id: id) {
         return .wait(.unregistered(agent))
       }
       guard listed?.drain == .draining else { return await decide(listed) }

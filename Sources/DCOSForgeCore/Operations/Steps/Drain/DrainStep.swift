@@ -18,7 +18,7 @@ struct DrainStep: Step {
       return try await AgentDrain(agent: node, alternative: alternative).run(context)
     }
     var entry: AgentsReport.Agent?
-    try await runTransition(node.address, context) { listed in
+    try await runTransition(vm.metadata, context) { listed in
       entry = listed
       return .finish
     }
@@ -46,18 +46,18 @@ struct DrainStep: Step {
   /// Polls the leader's entry for a departing agent, which is nil if Mesos has forgotten it, and
   /// performs the action from `decide`.
   func runTransition(
-    _ address: IPv4Address, _ context: StepContext, isRunning: Bool = true,
+    _ metadata: VMMetadata, _ context: StepContext, isRunning: Bool = true,
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action
   ) async throws(ForgeError) {
+    let (address, id) = (metadata.address, metadata.agentID)
     let transition = AgentTransition(
-      agent: agent, address: address, failure: "drain did not complete",
+      agent: agent, address: address, id: id, failure: "drain did not complete",
       alternative: alternative(context), canReregister: isRunning)
     try await transition.run(
       context.limited(to: context.limits.join),
       list: { (master, since) async throws(ForgeError) in
         try await context.mesos.cachedAgents(via: master, since: since, context.forge.clock) {
-          $0.agents != nil && $0.agents(at: address).isEmpty
-            && !$0.awaited.contains(address.description)
+          $0.agents != nil && $0.agents(at: address).isEmpty && !$0.awaits(address, id: id)
         }
       }, decide: decide)
   }

@@ -50,7 +50,7 @@ struct MarkGoneStep: Step {
   ) async throws(ForgeError) -> StepOutcome {
     var entry: AgentsReport.Agent?
     func run(_ context: StepContext) async throws(ForgeError) {
-      try await DrainStep(agent: node).runTransition(metadata.address, context, isRunning: false) {
+      try await DrainStep(agent: node).runTransition(metadata, context, isRunning: false) {
         listed in
         guard let listed else { return .finish }
         entry = listed

@@ -74,7 +74,9 @@ struct RecordedAgent {
       do throws(ForgeError) {
         let list = try await context.mesos.agents(via: master, id: id)
         guard let listed = list.agents else { return .pending(list.source, timeout(list.source)) }
-        let hosts = listed.map(\.hostname) + list.awaited
+        // A name from `MESOS_HOSTNAME` does not show that an awaited agent is on another node.
+        let awaited = list.awaited.compactMap(\.hostname).filter { IPv4Address($0) != nil }
+        let hosts = listed.map(\.hostname) + awaited
         let isInUse =
           listed.contains(where: \.isActive) || hosts.contains { $0 != "\(metadata.address)" }
         if isInUse { return .done(.inUse) }

@@ -171,7 +171,7 @@ package struct Import: Sendable {
     var found: [Candidate] = []
     var seen = Set<IPv4Address>()
     for (host, attributes) in agents.map({ ($0.hostname, $0.attributes) })
-      + list.awaited.map({ ($0, []) })
+      + list.awaited.compactMap(\.hostname).map({ ($0, []) })
     {
       // Addresses in 0.0.0.0/8 and multicast addresses are unusable, and so are loopback addresses
       // unless the master has one too.

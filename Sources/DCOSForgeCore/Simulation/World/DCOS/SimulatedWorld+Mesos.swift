@@ -137,7 +137,7 @@ extension SimulatedWorld {
         """
     }
     let names = recovered(among: id == nil ? nil : own).filter(isAskedFor).map {
-      #"{"hostname":"\#($0)"}"#
+      #"{"id":"\#(agentID($0))","hostname":"\#($0)"}"#
     }
     return #"{"slaves":[\#(entries.joined(separator: ","))],"#
       + #""recovered_slaves":[\#(names.joined(separator: ","))]}"#

@@ -54,6 +54,13 @@ package struct AgentsReport: Hashable, Sendable {
     }
   }
 
+  /// An agent that has not reregistered since the leader changed. Mesos does not list its address.
+  package struct Awaited: Hashable, Sendable, Decodable {
+    var id: String?
+    /// The agent's address, unless `MESOS_HOSTNAME` is set.
+    package var hostname: String?
+  }
+
   /// The state of a drain, as Mesos names it.
   package enum DrainState: String, Sendable {
     /// The state until all tasks have finished and their schedulers have acknowledged that.
@@ -73,8 +80,7 @@ package struct AgentsReport: Hashable, Sendable {
   /// The entries that could be parsed, even if a malformed one makes ``agents`` nil.
   package private(set) var readable: [Agent] = []
   private let byHost: [String: [Agent]]
-  /// The host names of agents that have not reregistered since the leader changed.
-  package var awaited: [String] = []
+  package var awaited: [Awaited] = []
   /// The address of the leader that responded, or a description of the failure.
   package var source: String
   /// Whether a Mesos master responded at all, even with an error.
@@ -117,7 +123,6 @@ package struct AgentsReport: Hashable, Sendable {
       }
       var volumes: Set<PersistentVolume> { reserved?.volumes(on: address) ?? [] }
     }
-    struct Awaited: Decodable { var hostname: String? }
     struct Entry: Decodable {
       var slave: Slave?
 
@@ -189,7 +194,7 @@ package struct AgentsReport: Hashable, Sendable {
         ? leader : "the Mesos master on \(node): \(malformed.of("malformed agent")) in its list")
     readable = agents
     isFromMaster = true
-    awaited = answer.awaited?.compactMap(\.hostname) ?? []
+    awaited = answer.awaited ?? []
   }
 
   package static func text(master proof: HTTPResult, slaves list: HTTPResult) -> String {
@@ -199,6 +204,10 @@ package struct AgentsReport: Hashable, Sendable {
   /// Returns the agents at an address. A wiped node may also be listed under its old ID.
   package func agents(at address: IPv4Address) -> [Agent] {
     byHost[address.description, default: []]
+  }
+
+  package func awaits(_ address: IPv4Address, id: String?) -> Bool {
+    awaited.contains { $0.hostname == address.description || id != nil && $0.id == id }
   }
 
   /// Returns the agent's ID, or nil if it is missing, malformed or ambiguous.
