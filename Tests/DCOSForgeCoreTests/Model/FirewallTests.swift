@@ -22,6 +22,18 @@ struct FirewallTests {
     ("-P FORWARD DROP\n-A DOCKER-USER -i dcf12 -j ACCEPT\n", false),
     ("-P FORWARD DROP\n-A ufw-user-input -i dcf12 -j ACCEPT\n", true),
     ("-P FORWARD DROP\n-A FORWARD -s 10.1.1.0/24 -j ACCEPT\n", false),
+    ("-P FORWARD DROP\n-A FORWARD -s 10.0.0.0/8 -j ACCEPT\n", false),
+    ("-P FORWARD DROP\n-A FORWARD -s 10.1.1.0/28 -j ACCEPT\n", true),
+    ("-P FORWARD DROP\n-A FORWARD -j ACCEPT\n", false),
+    ("-P FORWARD ACCEPT\n-A FORWARD -j REJECT --reject-with icmp-host-prohibited\n", true),
+    ("-P FORWARD ACCEPT\n-A DOCKER-ISOLATION-STAGE-2 -j DROP\n", false),
+    (table("inet own", policy: "accept", rule: "counter packets 0 bytes 0 drop"), true),
+    (table("inet firewalld", policy: "accept", rule: "reject with icmpx admin-prohibited"), false),
+    (
+      table("inet firewalld", policy: "accept", rule: "iifname \"dcf12\" accept")
+        + "-P FORWARD DROP\n", true
+    ),
+    (table("inet own", policy: "drop") + "-A FORWARD -i dcf12 -j ACCEPT\n", true),
   ])
   func onlyAnotherTablesDropPolicyWithoutAnExceptionCutsTheBridgeOff(rules: String, drops: Bool)
     throws
@@ -29,7 +41,9 @@ struct FirewallTests {
     let firewall = Firewall(listing: rules + Self.libvirt)
     let network = try #require(IPv4Network("10.1.1.0/24"))
     #expect(firewall.hasLibvirtTable)
-    #expect(firewall.drops(.forward, from: "dcf12", network) == drops)
+    #expect(
+      firewall.obstacles(on: .forward, from: "dcf12", network).map(\.isCertain)
+        == (drops ? [true] : []))
   }
 
   @Test(arguments: [
@@ -38,7 +52,18 @@ struct FirewallTests {
   ])
   func anInputPolicyDropsDNSUnlessAnInputRuleAcceptsIt(rule: String, drops: Bool) throws {
     let firewall = Firewall(listing: "-P INPUT DROP\n-A \(rule) -j ACCEPT\n" + Self.libvirt)
-    #expect(
-      firewall.drops(.input, from: "dcf12", try #require(IPv4Network("10.1.1.0/24"))) == drops)
+    let network = try #require(IPv4Network("10.1.1.0/24"))
+    #expect(firewall.obstacles(on: .input, from: "dcf12", network).isEmpty == !drops)
+  }
+
+  @Test(arguments: [
+    table("inet own", policy: "drop", rule: "iifname @trusted accept"),
+    table("inet own", policy: "drop", rule: "iifname \"dcf12\" jump guests"),
+    "-P FORWARD ACCEPT\n-A FORWARD -s 10.0.0.0/8 -p tcp -j DROP\n",
+  ])
+  func tableWhoseEffectIsUnknownIsNeitherPassedNorBlamed(rules: String) throws {
+    let network = try #require(IPv4Network("10.1.1.0/24"))
+    let found = Firewall(listing: rules).obstacles(on: .forward, from: "dcf12", network)
+    #expect(found.map(\.isCertain) == [false])
   }
 }

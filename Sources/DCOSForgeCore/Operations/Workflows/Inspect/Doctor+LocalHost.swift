@@ -27,8 +27,15 @@ extension Doctor {
       let seen = "the firewall has no NAT rule for \(spec.network.cidr): no VM reaches the outside"
       checks.append(finding("forwarding-off", .warn, seen))
     }
-    if let (state, seen) = droppedForwarding(found) {
-      checks.append(finding("forwarding-dropped", state, seen))
+    if let (state, seen, table) = droppedForwarding(found) {
+      var check = finding("forwarding-dropped", state, seen)
+      if table != Firewall.iptablesTable {
+        check = check.fixed(
+          by: "in that table, accept the packets from bridge \(ownBridge), and the replies to them")
+      }
+      checks.append(check)
+    } else if spec.network.mode == .nat, let reason = unreadFirewall {
+      checks.append(DoctorCheck("firewall", on: hypervisor.uri, .unknown, reason))
     }
     guard spec.network.mode != .bridge, !active.contains(spec.network.name) else { return checks }
     if hypervisor.isSession { checks.append(finding("bridge-not-permitted")) }
@@ -53,35 +60,56 @@ extension Doctor {
     return !firewall.masquerades(spec.network.cidr)
   }
 
-  /// Returns a failure if another firewall drops the VMs' traffic, or a warning if it only may. The
-  /// nftables backend, new in libvirt 10.4, has its own table and cannot override Docker's or ufw's
-  /// policy.
-  private func droppedForwarding(_ found: ObservedHypervisor) -> (HealthState, String)? {
+  private var ownBridge: String { NetworkDefinition.bridge(of: ClusterIdentity(spec).networkUUID) }
+
+  private var unreadFirewall: String? {
+    guard let firewall = workstation.firewall else {
+      return workstation.interfaces.isEmpty ? nil : "not checked: only root can read the rules"
+    }
+    return firewall.hasAllTables ? nil : "only iptables' rules were checked: nft cannot be run"
+  }
+
+  /// Returns a failure if a firewall drops the VMs' traffic, or a warning if it only may. libvirt's
+  /// iptables backend overrides the other rules of iptables, such as Docker's or ufw's. Its nftables
+  /// backend, new in libvirt 10.4, has its own table and overrides nothing.
+  private func droppedForwarding(_ found: ObservedHypervisor) -> (
+    HealthState, String, table: String
+  )? {
+    guard spec.network.mode != .bridge else { return nil }
     let defects = workstation.hostDefects
-    guard spec.network.mode != .bridge, !defects.contains(.usesIptables) else { return nil }
     let isNftables =
-      workstation.firewall?.hasLibvirtTable == true || defects.contains(.usesNftables)
-    let prefersIptables =
-      defects.contains(.defaultsToIptables) || Self.isLibvirt(of: found.host, olderThan: [10, 4])
-    guard isNftables || !prefersIptables else { return nil }
+      !defects.contains(.usesIptables)
+      && (workstation.firewall?.hasLibvirtTable == true || defects.contains(.usesNftables))
+    let isIptables =
+      !isNftables
+      && (!defects.isDisjoint(with: [.usesIptables, .defaultsToIptables])
+        || Self.isLibvirt(of: found.host, olderThan: [10, 4])
+        || workstation.firewall?.hasLibvirtChains == true)
     let condition = isNftables ? "" : " if libvirt uses its nftables backend"
     guard let firewall = workstation.firewall else {
       let name = workstation.interfaces["docker0"] != nil ? "Docker" : "ufw"
-      guard name == "Docker" || defects.contains(.ufwEnabled) else { return nil }
-      return (.warn, "\(name) may cut the VMs off\(condition); only root can read the rules")
+      guard !isIptables, name == "Docker" || defects.contains(.ufwEnabled) else { return nil }
+      let seen = "\(name) may cut the VMs off\(condition); only root can read the rules"
+      return (.warn, seen, Firewall.iptablesTable)
     }
-    let bridge = NetworkDefinition.bridge(of: ClusterIdentity(spec).networkUUID)
-    let dropped = [
-      (Firewall.Path.forward, "forwarded packets"), (.input, "DNS queries to the host"),
-    ]
-    .filter { firewall.drops($0.0, from: bridge, spec.network.cidr) }
-    guard let (path, packets) = dropped.first, isNftables || !firewall.hasLibvirtChains else {
-      return nil
+    let paths = [(Firewall.Path.forward, "forwarded packets"), (.input, "DNS queries to the host")]
+    let findings = paths.flatMap { path, packets in
+      firewall.obstacles(on: path, from: ownBridge, spec.network.cidr).compactMap {
+        obstacle -> (HealthState, String, table: String)? in
+        let isOfIptables = obstacle.table == Firewall.iptablesTable
+        guard !(isOfIptables && isIptables) else { return nil }
+        let cutsOff =
+          obstacle.isCertain && (isNftables || !isOfIptables) && path == .forward
+          && spec.network.mode != .isolated
+        let firewall =
+          isOfIptables ? "a firewall such as Docker's or ufw" : "nftables table \(obstacle.table)"
+        let seen =
+          "\(firewall) \(obstacle.isCertain ? "drops" : "may drop") the VMs' \(packets)"
+          + (isOfIptables ? condition : "")
+        return (cutsOff ? .fail : .warn, seen, obstacle.table)
+      }
     }
-    return (
-      isNftables && path == .forward && spec.network.mode != .isolated ? .fail : .warn,
-      "a firewall such as Docker's or ufw drops the VMs' \(packets)\(condition)"
-    )
+    return findings.first { $0.0 == .fail } ?? findings.first
   }
 
   static func isLibvirt(of host: HostFacts, olderThan version: [Int]) -> Bool {

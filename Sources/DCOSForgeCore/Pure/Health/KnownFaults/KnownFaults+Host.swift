@@ -174,7 +174,7 @@ extension KnownFaults {
           "restart libvirtd (or virtnetworkd), which restores the rules; the VMs keep running")
       ], source: "libvirt src/network/bridge_driver.c"),
     KnownFault(
-      "forwarding-dropped", "Docker or ufw drops the packets that libvirt forwards",
+      "forwarding-dropped", "a firewall drops the packets that libvirt forwards",
       cause:
         "libvirt's nftables backend has a table of its own, which cannot override the drop policy "
         + "of another table's forward chain",
