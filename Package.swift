@@ -113,7 +113,7 @@ let modules: [Target] = [
       algorithms,
     ]),
   module("Adapters/Ports", uses: ["ForgeSupport", "ForgeModel", "ForgeNodeProtocol"]),
-  module("Adapters/Programs", uses: [subprocess]),
+  module("Adapters/Programs", uses: ["ForgeModel", subprocess]),
   module(
     "Adapters/Keys", uses: ["ForgeSupport", "ForgeModel", "CKeys", systemPackage, algorithms],
     exclude: ["CKeys"]),

@@ -48,7 +48,7 @@ extension Session {
 
   func workflow(_ request: Request, _ context: ForgeContext) async -> Workflow {
     var wanted = WantedCluster(spec: spec, keys: keys)
-    wanted.workstation = await Workstation.current()
+    wanted.workstation = await Workstation.current(for: wanted.spec)
     return Workflow(request, wanted, context: context)
   }
 

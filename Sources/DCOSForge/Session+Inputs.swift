@@ -51,7 +51,7 @@ extension Session {
     }
     wanted.bootFileErrors = await BootFiles.faults(of: spec)
     wanted.isFromFile = !file.isBuiltIn
-    wanted.workstation = await Workstation.current()
+    wanted.workstation = await Workstation.current(for: wanted.spec)
     // A URI with an explicit socket may lead to a libvirt daemon that sees other mounts than this
     // process, so its pool directory cannot be checked from here.
     for hypervisor in spec.hypervisors where !hypervisor.uri.contains("socket=") {

@@ -77,4 +77,19 @@ import Testing
     pool.isActive = false
     #expect(fault()?.text == "the VM is shut off; pool p on the host is inactive")
   }
+
+  @Test(arguments: [
+    ("5270:\tfrom all lookup 52\n32766:\tfrom all lookup main\n", true),
+    ("9:\tfrom all to 8.8.8.8 lookup main\n10:\tnot from all fwmark 0xca6c lookup 52\n", true),
+    ("9:\tfrom all lookup main suppress_prefixlength 0\n10:\tfrom all lookup 52\n", false),
+  ])
+  mutating func vpnTableIsBlamedIfARuleSelectsItBeforeTheMainTable(rules: String, isBlamed: Bool)
+    throws
+  {
+    let address = try #require(vm.metadata?.address)
+    network.localBridge?.policyRoutes = PolicyRoute.all(
+      in: rules + "\(address) dev vpn0 table 52 src 100.64.0.7 uid 0 \\    cache \n")
+    #expect(fault()?.text.contains("via vpn0 (table 52)") == (isBlamed ? true : nil))
+    #expect(!isBlamed || fault()?.remedy?.line == "ip rule add to 10.1.1.0/24 lookup main pref 1")
+  }
 }

@@ -1,9 +1,10 @@
 import ForgeLibvirtXML
 package import ForgeModel
+import ForgePrograms
 
 extension LibvirtHypervisor {
   package func networks() async throws(ForgeError) -> [NetworkRecord] {
-    try await perform("list the networks", on: uri) { connection in
+    var records = try await perform("list the networks", on: uri) { connection in
       try connection.networks { [kernel = self.kernel] (network) throws(LibvirtError) in
         let content = NetworkXML.read(try network.xml())
         var record = NetworkRecord(
@@ -14,6 +15,11 @@ extension LibvirtHypervisor {
         return record
       }.sorted { $0.name < $1.name }
     }
+    for (index, record) in records.enumerated() where record.localBridge != nil {
+      let routes = await PolicyRoute.lookUp(record.hosts.map(\.address))
+      records[index].localBridge?.policyRoutes = routes
+    }
+    return records
   }
 
   package func ensureNetwork(_ definition: NetworkDefinition) async throws(ForgeError) {

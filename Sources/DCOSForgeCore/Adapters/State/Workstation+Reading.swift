@@ -6,24 +6,27 @@ internal import Subprocess
 
 extension Workstation {
   /// Reads the workstation's programs, routes and network interfaces, but not its clock.
-  package static func current() async -> Workstation {
+  package static func current(for spec: ClusterSpec) async -> Workstation {
     var missing: Set<Program> = []
     for program in Program.allCases where await Configuration.installed(program.rawValue) == nil {
       missing.insert(program)
     }
     let table = try? String(contentsOfFile: "/proc/net/route", encoding: .utf8)
     var workstation = Workstation(missingPrograms: missing, routes: routes(in: table ?? ""))
+    if spec.imported == nil, spec.network.mode != .bridge {
+      workstation.policyRoutes = await PolicyRoute.lookUp(spec.nodes.map(\.address))
+    }
     workstation.kvmDevice = "/dev/kvm"
     workstation.interfaces = currentInterfaces()
     workstation.temporaryDirectoryFault = temporaryDirectoryFault()
     return workstation
   }
 
-  /// Returns ``current()`` plus the facts that only `doctor` needs.
-  package static func examined() async -> Workstation {
-    var workstation = await current()
+  /// Returns ``current(for:)`` plus the facts that only `doctor` needs.
+  package static func examined(for spec: ClusterSpec) async -> Workstation {
+    var workstation = await current(for: spec)
     workstation.hostDefects = hostDefects()
-    workstation.firewall = await firewallRules().map(Firewall.init)
+    workstation.firewall = await readFirewall()
     return await workstation.withClock()
   }
 
@@ -39,20 +42,24 @@ extension Workstation {
   }
 
   /// Returns the rules of iptables and nftables, which only root can list.
-  private static func firewallRules() async -> String? {
+  private static func readFirewall() async -> Firewall? {
     let listings = [
       ["iptables", "-w", "-t", "nat", "-S"], ["iptables", "-w", "-S"],
       ["nft", "-t", "list", "ruleset"],
     ]
     var rules: String?
+    var hasAllTables = false
     for words in listings where geteuid() == 0 {
       let answer = try? await Subprocess.run(
         .program(words[0], Array(words.dropFirst())),
         output: .string(limit: 1 << 24), error: .discarded)
       guard let answer, answer.terminationStatus.isSuccess else { continue }
       rules = (rules ?? "") + answer.standardOutput
+      hasAllTables = words[0] == "nft"
     }
-    return rules
+    var firewall = rules.map(Firewall.init)
+    firewall?.hasAllTables = hasAllTables
+    return firewall
   }
 
   package func withClock() async -> Workstation {

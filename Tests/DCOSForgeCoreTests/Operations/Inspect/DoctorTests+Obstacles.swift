@@ -80,6 +80,18 @@ extension DoctorTests {
       let range = Samples.must(IPv4Network("10.0.0.0/8"))
       $0.workstation.routes = [.init(interface: "tun0", network: range)]
     },
+    Obstacle("network", "a VPN's table", .warn) {
+      $0.workstation.policyRoutes = PolicyRoute.all(
+        in: "5270:\tfrom all lookup 52\n10.1.1.49 dev vpn0 table 52 src 100.64.0.7\n")
+    },
+    Obstacle("firewall", "rules that only root can read", .unknown) {
+      $0.workstation.interfaces["lo"] = .init(isUp: true)
+    },
+    Obstacle("libvirt", "an nftables table beside the iptables backend") {
+      $0.workstation.hostDefects = [.usesIptables]
+      $0.workstation.firewall = Firewall(
+        listing: "table inet own {\n chain f {\n type filter hook forward priority 0; policy drop;")
+    },
     Obstacle("network", "another network") {
       $0.plant = { cluster in
         var other = Samples.must(Blueprint(Samples.wanted()).network)

@@ -110,6 +110,13 @@ package struct HostReview: Sendable {
         .fail, "bridge \(bridge.name) on \(location) has lost its address", .bridgeUnusable,
         cure: .onHypervisor(["ip", "address", "add", gateway, "dev", bridge.name], uri: uri))
     }
+    if let route = bridge.policyRoutes.first(where: { $0.interface != bridge.name }),
+      bridge.policyRoutes.contains(where: { $0.address == address })
+    {
+      return HostFault(
+        .fail, "\(location) \(route.text)", .bridgeUnusable,
+        cure: PolicyRoute.exemption(of: spec.cidr, at: uri))
+    }
     let narrower = bridge.routes.first {
       $0.interface != bridge.name && $0.network.contains(address)
         && $0.network.prefixLength > own.network.prefixLength

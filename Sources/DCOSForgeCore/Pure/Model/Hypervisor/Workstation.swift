@@ -53,7 +53,9 @@ package struct Workstation: Hashable, Sendable {
   }
 
   package var missingPrograms: Set<Program>
+  /// The routes of the main table.
   package var routes: [Route]
+  package var policyRoutes: [PolicyRoute] = []
   /// Whether the kernel's clock is synchronized, if the kernel reports it.
   package var isClockSynchronised: Bool?
   package var clockError = ""

@@ -107,8 +107,17 @@ struct HostChecks {
     }
     let review = HostReview(spec.network, on: hypervisor, network: active, vms: [])
     check.warnings = [review.forwardingFault?.warning].compactMap(\.self)
-    // The host's routes are not checked once the network is active, because they then include the
-    // network's own route.
+    if hypervisor.isLocal,
+      let route = blueprint.wanted.workstation?.policyRoutes.first(where: {
+        $0.interface != network.bridge
+      })
+    {
+      let exemption = PolicyRoute.exemption(of: network.cidr, at: hypervisor.uri)
+      let remedy = Remedy.external(.configureHost, "exempt the subnet", command: exemption)
+      check.warnings.append("this host \(route.text); \(remedy.text)")
+    }
+    // The main table is not checked once the network is active, because it then has the network's
+    // own route.
     guard check.refusals.isEmpty, hypervisor.isLocal, active == nil else { return check }
     for route in blueprint.wanted.workstation?.routes ?? []
     where route.network.prefixLength > 0 && route.network.overlaps(network.cidr) {

@@ -1,0 +1,34 @@
+/// A route to a node in a table that a policy rule selects before the main one, as VPNs do. It wins
+/// over the route of the VMs' bridge, however wide it is.
+package struct PolicyRoute: Hashable, Sendable {
+  package var address: IPv4Address
+  package var interface: String
+  package var table: String
+
+  /// Parses the output of `ip rule show` and `ip route get`, such as `5270: from all lookup 52` and
+  /// `10.1.1.49 dev vpn0 table 52 src 100.64.0.7`.
+  package static func all(in output: String) -> [PolicyRoute] {
+    let lines = output.split(separator: "\n").map { $0.split(whereSeparator: \.isWhitespace) }
+    func value(of key: Substring, in words: [Substring]) -> String? {
+      words.drop { $0 != key }.dropFirst().first.map(String.init)
+    }
+    // Only a rule for all packets is sure to select the main table. wg-quick has one before its own.
+    let earlier = lines.prefix { !$0.dropFirst().starts(with: ["from", "all", "lookup", "main"]) }
+    let tables = Set(earlier.compactMap { value(of: "lookup", in: $0) })
+    return lines.compactMap { words in
+      guard let address = words.first.flatMap({ IPv4Address($0) }),
+        let interface = value(of: "dev", in: words), let table = value(of: "table", in: words),
+        tables.contains(table)
+      else { return nil }
+      return PolicyRoute(address: address, interface: interface, table: table)
+    }
+  }
+
+  package var text: String { "routes \(address) via \(interface) (table \(table)), not to the VMs" }
+
+  /// Returns the command that lets the main table decide first for the nodes' subnet.
+  package static func exemption(of subnet: IPv4Network, at uri: String) -> AdvisedCommand {
+    .onHypervisor(
+      ["ip", "rule", "add", "to", "\(subnet)", "lookup", "main", "pref", "1"], uri: uri)
+  }
+}
