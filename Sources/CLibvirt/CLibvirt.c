@@ -239,9 +239,10 @@ int clv_expanded_cpu(virConnectPtr connection, const char *cpu, char **out, clv_
 }
 
 int clv_interface_xml(
-  virConnectPtr connection, const char *name, char **out, clv_error *error) {
+  virConnectPtr connection, const char *name, int *active, char **out, clv_error *error) {
   virInterfacePtr found = libvirt.virInterfaceLookupByName(connection, name);
-  *out = found == NULL ? NULL : libvirt.virInterfaceGetXMLDesc(found, 0);
+  *active = found == NULL ? -1 : libvirt.virInterfaceIsActive(found);
+  *out = *active < 0 ? NULL : libvirt.virInterfaceGetXMLDesc(found, 0);
   int result = *out == NULL ? clv_failed(error) : 0;
   if (found != NULL) libvirt.virInterfaceFree(found);
   return result;

@@ -27,7 +27,8 @@
   F(virDomainUndefineFlags) F(virEventRegisterDefaultImpl) F(virEventRunDefaultImpl) \
   F(virGetVersion) \
   F(virGetLastError) F(virGetLastErrorCode) F(virGetLastErrorDomain) F(virInitialize) \
-  F(virInterfaceFree) F(virInterfaceGetXMLDesc) F(virInterfaceLookupByName) \
+  F(virInterfaceFree) F(virInterfaceGetXMLDesc) F(virInterfaceIsActive) \
+  F(virInterfaceLookupByName) \
   F(virNetworkCreate) F(virNetworkDefineXMLFlags) F(virNetworkDestroy) F(virNetworkFree) \
   F(virNetworkGetName) F(virNetworkGetUUIDString) F(virNetworkGetXMLDesc) F(virNetworkIsActive) \
   F(virNetworkLookupByUUIDString) F(virNetworkSetAutostart) F(virNetworkUndefine) \

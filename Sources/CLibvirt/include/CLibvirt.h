@@ -50,9 +50,9 @@ CLV_CHECKED int clv_domain_capabilities(
 /// The given CPU definition with every feature of its model written out.
 CLV_CHECKED int clv_expanded_cpu(
   virConnectPtr connection, const char *cpu, char **out, clv_error *error);
-/// The definition of a network interface of the host.
+/// The definition of a network interface of the host, and whether it is active.
 CLV_CHECKED int clv_interface_xml(
-  virConnectPtr connection, const char *name, char **out, clv_error *error);
+  virConnectPtr connection, const char *name, int *active, char **out, clv_error *error);
 
 // Networks.
 CLV_CHECKED int clv_networks(virConnectPtr connection, virNetworkPtr **out, clv_error *error);

@@ -37,9 +37,8 @@ struct DoctorCommand: AsyncParsableCommand {
     }
     let doctor = Doctor(
       spec, root: try session.stateDirectory.root,
-      hypervisors: Hypervisors(
-        spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
-      clock: SystemClock(), workstation: await Workstation.examined())
+      hypervisors: Hypervisors(inspecting: spec), clock: SystemClock(),
+      workstation: await Workstation.examined(for: spec))
     let checks = await doctor.examine()
     let text = DoctorText(cluster: spec.name, checks)
     switch session.output {

@@ -69,7 +69,7 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
     }
     switch mode {
     case .report:
-      var session = session
+      var session = session.limited(to: nil)
       session.unreachable = try await session.unreachableHosts()
       let (problems, skipped) = try await repair(session, session.context()).reachableProblems()
       if skipped == nil || problems?.isEmpty == false { try list(problems, of: session.spec) }

@@ -77,9 +77,11 @@ struct ConnectHandle: ~Copyable {
     try unsafe text { unsafe clv_expanded_cpu(pointer, cpu, $0, $1) }
   }
 
-  func interface(_ name: String) throws(LibvirtError) -> String? {
+  func interface(_ name: String) throws(LibvirtError) -> (xml: String, isActive: Bool)? {
+    var active: Int32 = 0
     do {
-      return try unsafe text { unsafe clv_interface_xml(pointer, name, $0, $1) }
+      let xml = try unsafe text { unsafe clv_interface_xml(pointer, name, &active, $0, $1) }
+      return (xml, active == 1)
     } catch  where error.isNotFound {
       return nil
     }

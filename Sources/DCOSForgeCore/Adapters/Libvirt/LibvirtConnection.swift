@@ -6,6 +6,7 @@ import ForgeSupport
 actor LibvirtConnection {
   private let uri: String
   private let link: HostLink?
+  private let connectSeconds: Int32
   private let executor = QueueExecutor()
   private var connection: ConnectHandle?
   private let daemon: DaemonHistory
@@ -16,7 +17,11 @@ actor LibvirtConnection {
   private var hasConsole = false
   private var consoleDomain = ""
 
-  init(uri: String, link: HostLink?, daemon: DaemonHistory = DaemonHistory()) {
+  init(
+    uri: String, link: HostLink?, daemon: DaemonHistory = DaemonHistory(),
+    connectLimit: Duration? = nil
+  ) {
+    connectSeconds = connectLimit.map { Int32(clamping: max(1, $0.wholeSeconds)) } ?? 45
     self.daemon = daemon
     self.uri = uri
     self.link = link
@@ -72,7 +77,7 @@ actor LibvirtConnection {
       do {
         connection = nil
         restarts = daemon.restarts
-        connection = try ConnectHandle(uri: link?.uri ?? uri)
+        connection = try ConnectHandle(uri: link?.uri ?? uri, limit: connectSeconds)
         return daemon.noteConnection()
       } catch {
         if daemon.mayBeRestarting(), (try? await Task.sleep(for: .milliseconds(200))) != nil {

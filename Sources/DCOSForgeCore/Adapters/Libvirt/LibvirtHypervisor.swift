@@ -31,10 +31,11 @@ package final class LibvirtHypervisor: Hypervisor {
   /// Creates a client that connects on first use. If `connections` is 1, uploads share that
   /// connection, because libvirt's test driver keeps separate state for each. `callLimit` is the
   /// timeout for a short call: libvirt has none, and a daemon whose storage hangs still answers
-  /// keepalives. A caller that only reads can pass `patience` to wait less.
+  /// keepalives. A caller that only reads can pass `patience` to wait less, or `connectLimit` to give
+  /// up sooner only on a daemon that accepts no connection.
   package init(
     uri: String, connections: Int = LibvirtHypervisor.defaultConnections,
-    callLimit: Duration = .seconds(120), patience: Duration? = nil
+    callLimit: Duration = .seconds(120), patience: Duration? = nil, connectLimit: Duration? = nil
   ) {
     self.callLimit = min(callLimit, patience ?? callLimit)
     isImpatient = patience != nil
@@ -43,7 +44,7 @@ package final class LibvirtHypervisor: Hypervisor {
     self.link = link
     kernel = uri.hasPrefix("qemu:///") || uri.hasPrefix("qemu+unix:///") ? LocalKernel() : nil
     self.connections = (0..<max(1, connections)).map { [daemon] _ in
-      LibvirtConnection(uri: uri, link: link, daemon: daemon)
+      LibvirtConnection(uri: uri, link: link, daemon: daemon, connectLimit: connectLimit)
     }
     calls = Locked(Array(repeating: 0, count: max(1, connections)))
     sharesUploads = connections <= 1
@@ -177,7 +178,7 @@ package final class LibvirtHypervisor: Hypervisor {
 
   package func bridge(_ name: String) async throws(ForgeError) -> BridgeRecord? {
     try await perform("read the host's interfaces", on: "bridge \(name)") { connection in
-      try connection.interface(name).map(HostXML.bridge)
+      try connection.interface(name).map { HostXML.bridge($0.xml, isActive: $0.isActive) }
     }
   }
 }

@@ -28,9 +28,14 @@ package enum HostXML {
     return Set(domains.compactMap { $0["type"] })
   }
 
-  package static func bridge(_ interface: String) -> BridgeRecord {
+  package static func bridge(_ interface: String, isActive: Bool) -> BridgeRecord {
     let root = XMLTree(interface, root: "interface")
     let mtu = root?.first("mtu")?["size"].flatMap { Int($0) }
-    return BridgeRecord(isBridge: root?["type"] == "bridge", mtu: mtu)
+    var bridge = BridgeRecord(isBridge: root?["type"] == "bridge", mtu: mtu)
+    bridge.isActive = isActive
+    bridge.hasLinkedPort = (root?.first("bridge")?.elements("interface") ?? []).contains {
+      $0.first("link")?["state"] == "up"
+    }
+    return bridge
   }
 }

@@ -226,6 +226,13 @@ import Testing
     #expect(state(BridgeRecord(isBridge: true, mtu: 1450)) == .fail)
     #expect(state(BridgeRecord(isBridge: true, mtu: nil)) == .unknown)
     #expect(state(BridgeRecord(isBridge: true, mtu: 9000)) == .ok)
+    for (link, expected) in [("up", HealthState.fail), ("down", .warn)] {
+      let xml = """
+        <interface type='bridge' name='br0'><mtu size='1500'/><bridge stp='off' delay='1500'>
+        <interface type='ethernet' name='eth0'><link state='\(link)'/></interface></bridge></interface>
+        """
+      #expect(state(HostXML.bridge(xml, isActive: false)) == expected)
+    }
     var surroundings = try DoctorEnvironment()
     surroundings.spec.network.mode = .bridge
     surroundings.spec.network.name = "br7"

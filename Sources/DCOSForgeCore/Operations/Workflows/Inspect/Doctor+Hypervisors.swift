@@ -144,6 +144,14 @@ extension Doctor {
       return DoctorCheck("bridge", on: name, .fail, "is an interface of \(uri), but not a bridge")
         .fixed(by: "set network.name to a bridge")
     }
+    guard found.isActive else {
+      let check =
+        found.hasLinkedPort
+        ? DoctorCheck("bridge", on: name, .fail, "is down on \(uri): its VMs would be unreachable")
+        : DoctorCheck("bridge", on: name, .warn, "is down on \(uri), or has no port with a link")
+      return check.fixed(
+        by: "bring it up", .onHypervisor(["ip", "link", "set", "dev", name, "up"], uri: uri))
+    }
     guard let mtu = found.mtu else {
       return DoctorCheck("bridge", on: name, .unknown, "exists; libvirt does not report its MTU")
     }

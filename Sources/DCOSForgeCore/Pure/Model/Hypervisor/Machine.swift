@@ -206,6 +206,10 @@ package struct BridgeRecord: Hashable, Sendable {
   package var isBridge: Bool
   /// The MTU in bytes, if libvirt reports it.
   package var mtu: Int?
+  /// Whether the bridge is up and has a port with a link. libvirt cannot tell these apart
+  /// (`udevInterfaceIsActive` in its interface_backend_udev.c).
+  package var isActive = true
+  package var hasLinkedPort = false
 
   package init(isBridge: Bool, mtu: Int?) {
     self.isBridge = isBridge
@@ -228,8 +232,10 @@ package struct NetworkRecord: Hashable, Sendable {
   /// The state of a network's bridge, as reported by the kernel of a local hypervisor.
   package struct LocalBridge: Hashable, Sendable {
     package var name: String
-    /// All of the host's routes, not only the bridge's.
+    /// All routes of the host's main table, not only the bridge's.
     package var routes: [Workstation.Route]
+    /// The routes that take the addresses of the network's hosts elsewhere.
+    package var policyRoutes: [PolicyRoute] = []
     /// Whether the host forwards packets from the bridge.
     package var isForwarding: Bool
 

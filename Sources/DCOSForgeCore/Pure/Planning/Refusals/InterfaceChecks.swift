@@ -1,7 +1,7 @@
 import ForgeModel
 
-/// The checks of the hosts' network interfaces. A bridge's addresses and whether it is up are known
-/// only for the workstation, because libvirt's udev backend reports neither.
+/// The checks of the hosts' network interfaces. A bridge's addresses and its administrative state
+/// are known only for the workstation, because libvirt's udev backend reports neither.
 struct InterfaceChecks {
   let inventory: ClusterInventory
   private var spec: ClusterSpec { inventory.spec }
