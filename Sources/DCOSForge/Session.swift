@@ -29,15 +29,15 @@ struct Session {
   /// avoids these hypervisors even if they become reachable again.
   var unreachable: [String: ForgeError] = [:]
   /// For a command that only reads, the longest wait for a hypervisor, and the shared connections.
-  var limit: (duration: Duration, hypervisors: Hypervisors)?
+  var limit: (duration: Duration?, hypervisors: Hypervisors)?
 
   /// Returns a session that waits at most `duration` for a hypervisor. All its `context()` values
-  /// share the connections, so that an unresponsive hypervisor costs that time only once.
+  /// share the connections, so that an unresponsive hypervisor costs that time only once. Without
+  /// a duration, only connecting is limited.
   func limited(to duration: Duration?) -> Session {
-    guard let duration, duration > .zero else { return self }
     var session = self
-    let all = spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri, patience: duration)) }
-    session.limit = (duration, Hypervisors(all))
+    let patience = duration.flatMap { $0 > .zero ? $0 : nil }
+    session.limit = (patience, Hypervisors(inspecting: spec, patience: patience))
     return session
   }
 
@@ -90,7 +90,7 @@ struct Session {
       let spared = Set(ownership.with(session.keys).inaccessibleNodes.keys)
         .union(spec.existingNodes.filter { $0.existing?.login == nil }.map(\.name))
       _ = try session.stateDirectory.keys(
-        for: spec, sparing: spared)
+        for: spec, sparing: spared, personalKey: PersonalKey.read())
     } catch {
       // Commands that free disk space install no SSH key on any node, so they can continue if the
       // workstation's disk is too full to save keys.
@@ -217,4 +217,15 @@ struct Session {
 struct MultipleErrors: Error {
   /// The errors, of which the first determines the exit code.
   var errors: [ForgeError]
+}
+
+extension Hypervisors {
+  /// Creates the clients of a command that only reads, for which a hung libvirtd is a finding.
+  init(inspecting spec: ClusterSpec, patience: Duration? = nil) {
+    let limit = patience ?? spec.limits.answer
+    self.init(
+      spec.hypervisors.map {
+        ($0.name, LibvirtHypervisor(uri: $0.uri, patience: patience, connectLimit: limit))
+      })
+  }
 }

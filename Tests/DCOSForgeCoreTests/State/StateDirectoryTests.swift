@@ -266,4 +266,17 @@ import Testing
     let hosts = try directory.keys(for: spec).all.hosts
     #expect(names.map { hosts[$0]?.generation } == names.map { _ in 3 })
   }
+
+  @Test(arguments: [true, false]) func creatorsUserKeyIsRevokedWithTheirListedKey(isListed: Bool)
+    throws
+  {
+    let scratch = try Scratch()
+    let lines = try ["ann", "bob"].map { try KeyPair.generate(comment: $0).publicLine }
+    var spec = spec
+    spec.ssh.authorizedKeys = isListed ? lines : [lines[0]]
+    let made = try directory(scratch).keys(for: spec, personalKey: lines[1] + "\n").all
+    let user = try #require(AuthorizedKey(made.userPublicLine))
+    let revocations = try lines.map { Set([try #require(AuthorizedKey($0)).fingerprint]) }
+    #expect(revocations.map(user.isRevoked) == [false, isListed])
+  }
 }

@@ -129,19 +129,8 @@ struct InitCommand: ParsableCommand {
     (force && config != "-" ? existingCluster?.id : nil) ?? UUID().uuidString.lowercased()
   }
 
-  private static let ownKey = ".ssh/id_ed25519.pub"
-
   func authorizeOwnKey(in starter: inout Starter) {
-    guard let home = ProcessInfo.processInfo.environment["HOME"], home.hasPrefix("/") else {
-      return
-    }
-    let path = "\(home)/\(Self.ownKey)"
-    var status = stat()
-    // Only a regular file is read, because reading a FIFO or a device would block.
-    guard unsafe stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
-      status.st_size < 4096, let data = FileManager.default.contents(atPath: path)
-    else { return }
-    starter.authorize(String(decoding: data, as: UTF8.self))
+    if let key = PersonalKey.read() { starter.authorize(key) }
   }
 
   /// Prints the written paths and the next steps. `cluster` is nil if the existing file was kept.
@@ -151,9 +140,9 @@ struct InitCommand: ParsableCommand {
     if let keys = cluster?.ssh.authorizedKeys {
       Console.standard.printNote(
         keys.isEmpty
-          ? "Found no key in ~/\(Self.ownKey). Add one to ssh.authorized_keys\n"
+          ? "Found no key in ~/\(PersonalKey.path). Add one to ssh.authorized_keys\n"
             + "(ssh-keygen -t ed25519): without it, losing the state directory locks you out."
-          : "Listed ~/\(Self.ownKey) in ssh.authorized_keys.")
+          : "Listed ~/\(PersonalKey.path) in ssh.authorized_keys.")
     }
     if let url = cluster?.dcos.installer.fallbackURL {
       Console.standard.printNote(

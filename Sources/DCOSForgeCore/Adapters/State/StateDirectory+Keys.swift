@@ -6,12 +6,17 @@ internal import FoundationEssentials
 extension StateDirectory {
   /// Returns the cluster's keys, creating and saving any that are missing. The nodes in `sparing`
   /// may already have keys, so no new host key is saved for them, and no new user key is saved
-  /// unless `sparing` is empty.
+  /// unless `sparing` is empty. If the cluster file lists `personalKey`, a new user key is revoked
+  /// together with it.
   package func keys(
-    for spec: ClusterSpec, sparing: Set<NodeName> = []
+    for spec: ClusterSpec, sparing: Set<NodeName> = [], personalKey: String? = nil
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
     try make()
-    let keys = try keys(for: spec) { node in node.map { !sparing.contains($0) } ?? sparing.isEmpty }
+    let listed = spec.ssh.authorizedKeys.compactMap { AuthorizedKey($0)?.fingerprint }
+    let own = personalKey.flatMap { AuthorizedKey($0.trimmed)?.fingerprint }
+    let keys = try keys(for: spec, sponsor: listed.first { $0 == own }) { node in
+      node.map { !sparing.contains($0) } ?? sparing.isEmpty
+    }
     try writeKnownHosts(of: spec, keys: keys.all)
     return keys
   }
@@ -71,11 +76,12 @@ extension StateDirectory {
   /// Loads the keys, and generates any that are missing. `saves` decides whether a node's new host
   /// key is saved, and is called with nil for the user key.
   private func keys(
-    for spec: ClusterSpec, saves: (NodeName?) -> Bool
+    for spec: ClusterSpec, sponsor: String? = nil, saves: (NodeName?) -> Bool
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
     var unsaved: Set<NodeName?> = []
     func missing(_ path: String, of node: NodeName?) throws(ForgeError) -> KeyPair {
-      let comment = node?.description ?? AuthorizedKey.userKeyComment(of: spec.name)
+      let comment =
+        node?.description ?? AuthorizedKey.userKeyComment(of: spec.name, sponsor: sponsor)
       if saves(node) { return try KeyPair.stored(at: path, comment: comment) }
       unsaved.insert(node)
       return try KeyPair.generate(comment: comment)

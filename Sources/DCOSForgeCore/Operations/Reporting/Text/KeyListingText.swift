@@ -21,7 +21,7 @@ package struct KeyListingText: Sendable {
     return table.lines
   }
 
-  /// Returns the key's comment or, for a user key, that of the key with which it was adopted.
+  /// Returns the key's comment or, for a user key, that of the listed key to which it belongs.
   private func owner(of entry: KeyListing.Entry) -> String {
     let sponsor = entry.key.sponsor.flatMap { sponsor in
       listing.entries.first { $0.key.fingerprint == sponsor }

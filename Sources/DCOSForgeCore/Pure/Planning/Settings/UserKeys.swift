@@ -90,7 +90,7 @@ extension WantedCluster {
     guard let own = AuthorizedKey(keys.userPublicLine) else { return }
     if let sponsor = own.sponsor, revocations.revoked.contains(sponsor) {
       revocations.warnings.append(
-        "this state directory was adopted with the revoked key \(sponsor), so another operator's "
+        "this state directory belongs to the revoked key \(sponsor), so another operator's "
           + "next run locks it out; to stay, run \(dcosforge: "adopt --identity FILE")")
     }
     if command == .keys, listed.contains(own.blob) {
