@@ -339,4 +339,46 @@ import Testing
     #expect(sample.health.firstCause?.description == "ssh on lxb003")
     #expect(sample.health.nodes.last?.node == Samples.name("lxcm02"))
   }
+
+  @Test(arguments: ["lxb001", "lxzk03"]) func routeThatHidesANodeIsTheFirstCause(on name: String) {
+    var sample = HealthSample()
+    sample.hideMaster(from: name)
+    sample.kill("lxzk02")
+    #expect(sample.health.firstCause == HealthCause(node: Samples.name(name), component: .address))
+    #expect(sample.check(.address, on: name)?.evidence.contains("br-5d0e9a1c22f7") == true)
+    sample.change(name) { $0.failedPortProbes = [] }
+    #expect(sample.check(.address, on: name)?.state == .ok)
+  }
+
+  @Test func nodeWithoutDCOSPassesNoCheckThatNeedsIt() {
+    var sample = HealthSample()
+    for name in ["lxb001", "lxzk03"] {
+      sample.change(name) { $0.installation.state = "absent" }
+      let checks = sample.health.nodes.first { $0.node == Samples.name(name) }?.components ?? []
+      #expect(
+        checks.count > 8 && checks.allSatisfy { $0.component < .connectivity || !$0.state.isGood })
+    }
+  }
+
+  @Test(arguments: [(20, "has not started yet"), (600, "keeps failing")])
+  func unitCountsAsFailingOnlyOnceTheNodeHasHadTimeToStart(age: Int64, text: String) {
+    var sample = HealthSample()
+    sample.change("lxb001") {
+      $0.ages = ["docker.service": age]
+      $0.units["dcos-mesos-slave.service"]?.active = "activating"
+      $0.units["dcos-mesos-slave.service"]?.sub = "auto-restart"
+    }
+    #expect(sample.check(.mesosAgent, on: "lxb001")?.evidence.contains(text) == true)
+  }
+
+  @Test(arguments: [(1, HealthState.warn), (2, .ok), (3, .ok), (203, .warn), (0, .warn)])
+  func failureOfThePoststartUnitItselfIsReported(status: Int, state: HealthState) {
+    var sample = HealthSample()
+    sample.change("lxb001") {
+      $0.checks = HealthReport.OutcomeRecord(text: #"{"checks":{"a":{"status":0}}}"#)
+      $0.units[NodeChecks.unit] = UnitState(
+        load: "loaded", active: "failed", sub: "failed", mainStatus: status)
+    }
+    #expect(sample.check(.nodeChecks, on: "lxb001")?.state == state)
+  }
 }

@@ -131,6 +131,7 @@ extension KnownFaultTests {
         }
       }
     ),
+    ("route-conflict", .seen { $0.hideMaster(from: "lxb001") }),
     ("detect-ip-wrong", .faults([.wrongDetectedIP(master, "10.1.1.77")])),
     ("detect-ip-wrong", logs(.dnsForwarder, "dcos-net.service", "Bad detect_ip: 1.2.3.4 5.6.7.8")),
     (
@@ -155,7 +156,7 @@ extension KnownFaultTests {
           $0, SSHLibraryError(code: -1, text: ""), head: Array("HTTP/1.1 400\r\n".utf8))
       }
     ),
-    ("ssh-throttled", ssh { SSHErrors.throttled($0) }),
+    ("ssh-throttled", ssh { SSHErrors.throttled($0, notice: "") }),
     ("login-slow", ssh { SSHErrors.loginTimedOut($0, .seconds(5)) }),
     ("node-silent", ssh { SSHErrors.connectTimedOut($0, .seconds(5), during: "connecting") }),
     (

@@ -172,6 +172,34 @@ import Testing
         == (elected == 1 ? "{}" : nil))
   }
 
+  /// An agent's entry has the fields that Mesos 1.11.0 sends.
+  @Test func stateSummaryOfFiveThousandAgentsIsRead() async throws {
+    let room =
+      #"{"disk":2048.0,"mem":1024.0,"gpus":0.0,"cpus":2.0,"ports":"[1025-2180, 2182-3887]"}"#
+    let states = "STAGING STARTING RUNNING KILLING FINISHED KILLED FAILED LOST ERROR UNREACHABLE"
+    let fields =
+      ["", "used_", "offered_", "unreserved_"].map { #""\#($0)resources":\#(room),"# }.joined()
+      + states.split(separator: " ").map { #""TASK_\#($0)":0,"# }.joined()
+      + #""capabilities":[\#(String(repeating: #""RESERVATION_REFINEMENT","#, count: 8))"X"],"#
+    let agents = (0..<5000).map {
+      #"{"id":"d29c2875-6aa9-47c9-9849-820842400528-S\#($0)","hostname":"10.1.1.13","port":5051,"#
+        + #""pid":"slave(1)@10.1.1.13:5051","attributes":{"a":"{x,y}"},\#(fields)"active":true}"#
+    }
+    let summary = #"{"frameworks":[],"slaves":[\#(agents.joined(separator: ","))]}"#
+    try #require(summary.utf8.count > 4 << 20)
+    try sandbox.answer("10.1.1.49:5050", "/metrics/snapshot", #"{"master\/elected":1.0}"#)
+    try sandbox.answer("10.1.1.49:5050", "/master/state-summary", summary)
+    let request = HealthRequest(role: .master, address: master.address, seconds: 300)
+    let result = try await sandbox.node.run(
+      NodeTask.readHealth(request).script, before: sandbox.start("http", "10.1.1.49:5050"))
+    struct Summary: Decodable {
+      struct Agent: Decodable { var pid: String, active: Bool }
+      var slaves: [Agent]
+    }
+    let text = try HealthReport(result, on: master.name).probes[.mesosSummary]?.text ?? ""
+    #expect(ReportText.decode(Summary.self, from: text, valueLimit: .max)?.slaves.count == 5000)
+  }
+
   @Test func cosmosProbeSendsRequiredMediaType() async throws {
     let part = try await health(before: try cosmos())[.otherUnits]
     #expect(part?.state == .ok, "\(String(describing: part))")

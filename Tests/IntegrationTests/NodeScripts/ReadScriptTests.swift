@@ -336,7 +336,7 @@ import Testing
     let masters = ["10.1.1.49", "10.1.1.50", "10.1.1.51"].map(Samples.address)
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
-      (.readHealth(request), 47, 59_000), (.readQuorum(masters: masters), 13, 17_000),
+      (.readHealth(request), 47, 45_000), (.readQuorum(masters: masters), 13, 17_000),
       (.facts(blueprint.factsRequest(master)), 30, 64_000),
     ]
     for (task, processes, bytes) in costs {

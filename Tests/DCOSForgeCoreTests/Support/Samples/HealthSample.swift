@@ -110,6 +110,15 @@ struct HealthSample {
       """
   }
 
+  /// Gives the node a Docker network that contains the first master's address.
+  mutating func hideMaster(from name: String) {
+    block(name, ["lxzk01"], [5050], error: "No route to host")
+    change(name) {
+      let line: Substring = "10.1.1.49 dev br-5d0e9a1c22f7 src 10.1.1.33 uid 0 \\    cache"
+      $0.routes = [HealthReport.Route(line)].compactMap(\.self)
+    }
+  }
+
   /// Makes the port probes from `source` to `targets` fail, by a timeout if `error` is empty.
   mutating func block(_ source: String, _ targets: [String], _ ports: [Int], error: String = "") {
     for target in nodes where targets.contains("\(target.name)") && source != "\(target.name)" {

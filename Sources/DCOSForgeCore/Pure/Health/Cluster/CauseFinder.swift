@@ -42,6 +42,11 @@ struct CauseFinder {
     if let node = masters.first(where: { $0.hostFault?.state == .fail }) {
       return HealthCause(node: node.node, component: .machine)
     }
+    if let node = nodes.first(where: { $0[.address]?.codes.contains(.routeConflict) == true }),
+      node[.address]?.state == .fail
+    {
+      return HealthCause(node: node.node, component: .address)
+    }
     let outage = isDown ? outages[.mesosMaster] ?? causeOfOutage(.mesosMaster) : nil
     guard let symptom = outage ?? firstFailure(where: { _, _ in true }) else { return nil }
     // A stopped unit is a fault of its own, but it cannot start before what it needs.

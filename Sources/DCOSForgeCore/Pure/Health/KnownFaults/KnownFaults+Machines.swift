@@ -117,6 +117,15 @@ extension KnownFaults {
       command: .exec("ip -4 -o address show", onEvery: nil),
       source: "RFC 5227: address conflict detection"),
     KnownFault(
+      "route-conflict", "a route on the node hides another node",
+      cause:
+        "a Docker network, a VPN or a static route covers another node's address, so packets for "
+        + "that node leave by the wrong interface",
+      fix:
+        "give that network a subnet that contains no node; an interface named br-ID belongs to "
+        + "the network that `docker network inspect ID` shows",
+      command: .exec("ip -4 route show table all", onEvery: nil), source: "ip-route(8)"),
+    KnownFault(
       "detect-ip-fails", "detect_ip fails on the node",
       cause:
         "the script needs a program, a route or a DNS name that is unavailable; every DC/OS "
@@ -132,7 +141,7 @@ extension KnownFaults {
         .init(.journal(.exhibitor), "is not a valid IPv4 address"),
       ],
       cause:
-        "a second interface or a different default route changes the script's result, or it "
+        "a second interface, a Docker network or a route changes the script's result, or it "
         + "prints more than one address",
       fix:
         "select the address by the route to a fixed target, such as the first master; `up "

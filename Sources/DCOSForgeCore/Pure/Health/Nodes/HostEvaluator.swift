@@ -61,6 +61,7 @@ struct HostEvaluator {
       let others = seen.knownAddresses.map(\.description).joined(separator: ", ")
       return .fail("planned \(planned), the machine is at \(others)", .addressElsewhere)
     }
+    if let conflict = routeConflict(reading) { return conflict }
     let own: [Observation?] = [detected(reading), guest(reading), exhibitor(reading)]
     let faults = (own + [seen.addressConflict.map { .fail($0, .addressTwice) }]).compactMap(\.self)
     if faults.allSatisfy(\.state.isGood), reading.detected == nil,
@@ -69,6 +70,20 @@ struct HostEvaluator {
       return .unknown("detect_ip timed out", .detectIPFails)
     }
     return faults.isEmpty ? .ok("\(planned)") : .worst(of: faults)
+  }
+
+  /// Returns a failure for a route that takes another node's address to another interface. A machine
+  /// may have several networks on purpose, so the route must have a visible effect.
+  private func routeConflict(_ reading: HealthReport) -> Observation? {
+    let detected = reading.detected.flatMap { IPv4Address($0.text.trimmed) }
+    let silent = Set(reading.failedPortProbes.filter { !$0.isRefused }.map(\.server))
+    return reading.routes.first {
+      $0.source != node.address && ($0.source == detected || silent.contains("\($0.target)"))
+    }
+    .map {
+      let seen = "routes \($0.target), which is another node, to \($0.interface) (\($0.source))"
+      return .fail(seen, .routeConflict)
+    }
   }
 
   private func detected(_ reading: HealthReport) -> Observation? {
@@ -115,6 +130,7 @@ struct HostEvaluator {
 
   private func guestObservation(_ component: HealthComponent) -> Observation {
     guard case .success(let reading) = seen.reading else { return .unknown("was not queried") }
+    let hasDCOS = reading.installation.state != "absent"
     return switch component {
     case .clock: clocks.observation(of: reading, offset: seen.clockOffset)
     case .disk: disk(reading)
@@ -125,6 +141,8 @@ struct HostEvaluator {
           .observation, packetFilter(reading),
       ])
     case .installer: installer(reading)
+    case .connectivity where !hasDCOS, .frameworks where !hasDCOS, .taskLaunch where !hasDCOS:
+      .unknown("DC/OS is not installed", .notInstalled)
     // These checks pass for now. They need the health reports of several nodes, so their
     // failures are added once all nodes have been evaluated.
     case .connectivity: reading.failures[.paths] == nil ? .ok() : reading.timedOut("a TCP probe")

@@ -26,6 +26,15 @@ struct NodeChecks {
   }
 
   var observation: Observation {
+    let results = results
+    // Statuses 2 and 3 are verdicts on the checks, which may be a minute old.
+    guard results.state == .ok, let unit = reading.units[Self.unit],
+      unit.load != "loaded" || unit.active == "failed" && ![2, 3].contains(unit.mainStatus)
+    else { return results }
+    return .warn("the checks pass, but \(Self.unit) has failed to run them: see its journal")
+  }
+
+  private var results: Observation {
     guard let run = reading.checks else { return lastRun }
     if [124, 137].contains(run.status) {
       return .unknown("timed out; set limits.answer above 45s to allow more time")
@@ -46,7 +55,7 @@ struct NodeChecks {
 
   func failure(of name: String) -> String? {
     guard let run = reading.checks else { return nil }
-    guard run.status != 124, run.status != 137 else { return "\(name): \(observation.seen)" }
+    guard run.status != 124, run.status != 137 else { return "\(name): \(results.seen)" }
     let check = ReportText.decode(Results.self, from: run.text)?.checks[name]
     return check.flatMap { $0.status == 0 ? nil : Self.observation(name, $0).seen }
   }

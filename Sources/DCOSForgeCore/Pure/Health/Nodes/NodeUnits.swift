@@ -108,6 +108,9 @@ package struct NodeUnits: Hashable, Sendable {
       switch condition {
       case .starting: "is \(state.active) (\(state.sub))"
       case .stopped: "is stopped"
+      // After a boot, DC/OS's units fail until those that they need have started.
+      case .failing where ages.values.max() ?? .max < Startup.loopSeconds:
+        "has not started yet" + status
       case .failing: "keeps failing" + status
       case .failed: "has failed" + status
       case .unloadable: "is \(state.load)"

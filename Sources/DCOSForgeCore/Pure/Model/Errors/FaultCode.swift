@@ -15,6 +15,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case savedStateUnloadable = "saved-state-unloadable"
   case addressElsewhere = "address-elsewhere"
   case addressTwice = "address-twice"
+  case routeConflict = "route-conflict"
   case detectIPFails = "detect-ip-fails"
   case detectIPWrong = "detect-ip-wrong"
   case exhibitorOtherAddress = "exhibitor-other-address"

@@ -26,6 +26,8 @@ extension HealthReport {
     case previousChecks = "previous-checks"
     /// Probes of TCP ports on other nodes. Failures become ``PortProbeRecord`` values.
     case paths
+    /// The kernel's route to each node whose ports are probed.
+    case routes
     /// The listening TCP sockets from `ss -lnt`.
     case listeners
     /// The time that the units of each DC/OS component have been running, in seconds.

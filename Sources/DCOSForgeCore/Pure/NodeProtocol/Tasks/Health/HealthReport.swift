@@ -81,6 +81,7 @@ package struct HealthReport: Hashable, Sendable {
   package var detected: OutcomeRecord?
   package var failedPortProbes: [PortProbeRecord]
   package var listeners: [Listener]
+  package var routes: [Route] = []
   /// The seconds since each unit's oldest process started.
   package var ages: [String: Int64] = [:]
   /// The other masters' replies, if pings were requested.
@@ -142,6 +143,27 @@ package struct HealthReport: Hashable, Sendable {
 
     package func accepts(at address: IPv4Address) -> Bool {
       ["*", "::", "0.0.0.0", address.description].contains(host)
+    }
+  }
+
+  package struct Route: Hashable, Sendable {
+    package var target: IPv4Address
+    package var interface: String
+    /// The address that the node would send from.
+    package var source: IPv4Address
+
+    /// Parses a line of `ip route get`, such as `10.1.1.49 dev eth0 src 10.1.1.13`.
+    package init?(_ line: Substring) {
+      let words = line.split(separator: " ")
+      guard let target = words.first.flatMap({ IPv4Address($0) }),
+        let interface = words.drop(while: { $0 != "dev" }).dropFirst().first,
+        let source = words.drop(while: { $0 != "src" }).dropFirst().first.flatMap({
+          IPv4Address($0)
+        })
+      else { return nil }
+      self.target = target
+      self.interface = interface.shortened(to: 15)
+      self.source = source
     }
   }
 
@@ -233,6 +255,7 @@ package struct HealthReport: Hashable, Sendable {
     detected = outcome(.detect)
     failedPortProbes = report.records(PortProbeRecord.kind)
     listeners = Self.lines(outcome(.listeners)).compactMap(Listener.init)
+    routes = Self.lines(outcome(.routes)).compactMap(Route.init)
     previousChecks = outcome(.previousChecks)?.status
     let replies = report.records(Question.echoes.rawValue, as: OutcomeRecord.self)
     echoes = ReportText.lines(replies.map(\.text).joined(separator: "\n")).compactMap(

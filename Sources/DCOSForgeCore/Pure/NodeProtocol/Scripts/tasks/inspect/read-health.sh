@@ -79,6 +79,7 @@ print_probes() {
       *) keep_fields "$work/probe.$name.body" "${probe_fields[index]}" ;;
     esac
     [[ $name != mesos-master ]] || ask_leader
+    [[ $name != mesos-summary ]] || shorten_summary "$work/probe.$name.body"
     json_fetched probe "probe.$name" "$bytes" name "$name"
     read -r status <"$work/probe.$name.status"
     # Retry a timeout, except Exhibitor's, which is expected while a peer is down.
@@ -122,6 +123,13 @@ keep_fields() {
   local fields
   [[ -s $1 ]] && fields=$(grep -aoE "\"($2)\" *:[^,}]*" -- "$1") &&
     printf '{%s}' "${fields//$'\n'/,}" >"$1"
+}
+
+# shorten_summary FILE: drops two thirds of a large state summary, which has 1 kB for each agent.
+shorten_summary() {
+  exceeds "$1" 1048576 || return 0
+  sed -i -E 's/"((unreserved_|used_|offered_)?resources":\{[^}]*\}|TASK_[A-Z_]*":[0-9]*),//g
+    s/"capabilities":\[[^]]*\],//g' "$1"
 }
 
 # start_probes: one curl sends all probes that need no header, because on a slow node starting curl
@@ -179,6 +187,11 @@ show_filter() {
   while IFS= read -r rule; do printf '%s\n' "$rule"; done <"$work/rules"
 }
 
+show_routes() {
+  printf 'route get %s\n' "${targets[@]%/*}" >"$work/lookups"
+  exec ip -4 -o -force -batch "$work/lookups"
+}
+
 ping_docker() {
   ! have perl || ask_docker /_ping "$((limit > 2 ? limit - 1 : 2))"
   docker version --format '{{.Server.Version}}' >/dev/null && echo OK
@@ -190,7 +203,6 @@ check_node() {
   [[ -e $bin/$runner ]] || runner=dcos-diagnostics
   exec "$bin/dcos-shell" "$runner" check node-poststart
 }
-
 
 # ask_name_servers: queries each server that the node or DC/OS uses, for a name that it can resolve
 # locally. Starts no process where bash has sockets.
@@ -258,6 +270,7 @@ if [[ $dcos_state == installed ]] && ((${#targets[@]})); then
   paths_limit=$limit
   limit=$((limit + 1)) start paths check_paths "${targets[@]}"
   start listeners ss -lnt
+  start routes show_routes
 fi
 start_probes
 start units show_units
