@@ -50,10 +50,9 @@ package struct MesosClient: Sendable {
     try ServicesReport(try await query(.services, on: master), on: master)
   }
 
-  /// Returns the IDs of the apps that Marathon is deploying.
-  package func deployments() async throws(ForgeError) -> [String] {
+  package func deployments() async throws(ForgeError) -> DeploymentsReport {
     try await throughAnyMaster { (master) async throws(ForgeError) in
-      try DeploymentsReport(try await query(.deployments, on: master), on: master).apps
+      try DeploymentsReport(try await query(.deployments, on: master), on: master)
     }
   }
 

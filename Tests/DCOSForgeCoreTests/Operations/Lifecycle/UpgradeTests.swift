@@ -230,6 +230,8 @@ import Testing
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
     #expect(report.status == .refused && upgraded.withLock(\.isEmpty))
     #expect(report.records.compactMap(\.failure?.observed) == ["Marathon is deploying /web"])
+    let advice = report.records.compactMap(\.failure?.advice).joined()
+    #expect(advice.contains("dcos marathon deployment stop 1") && !advice.contains("diagnose"))
   }
 
   /// A first `up` fails while upgrading its first master. The second `up` finishes that master, and

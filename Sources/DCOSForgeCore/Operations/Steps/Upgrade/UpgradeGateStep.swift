@@ -5,6 +5,7 @@ import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
+import ForgeSupport
 
 /// A step that verifies that an upgrade may start: the cluster is healthy, Marathon is not
 /// deploying, and no agent is deactivated or missing from the cluster file.
@@ -48,9 +49,18 @@ struct UpgradeGateStep: Step {
     }
     do throws(ForgeError) {
       let deployments = try await context.mesos.deployments()
-      guard deployments.isEmpty else {
-        return pending(
-          "Marathon is deploying \(deployments.joined(separator: ", "))", on: "Marathon")
+      if let first = deployments.ids.first {
+        let status = "Marathon is deploying \(deployments.apps.joined(separator: ", "))"
+        var error = refusal("not ready", status, on: "Marathon")
+        // A rollback is not advised, because it can leave an app without instances.
+        error.next = [
+          .retry("run it again once the deployment has ended"),
+          .external(
+            .fixNode, "stop a deployment that cannot end, which leaves its tasks as they are",
+            command: .local(["dcos", "marathon", "deployment", "stop", first.shortened(to: 64)])),
+          .revert(),
+        ]
+        return .pending(status, error)
       }
       // Only `drain` may have deactivated an agent, because the upgrade reactivates all others.
       let list = try await context.mesos.agents(via: context.spec.nodes(.master)[0])

@@ -90,7 +90,7 @@ struct UpgradeMastersStep: Step {
     if let problem = health.problem(on: master, in: [.clock, .disk]) { return problem }
     // A failed query is ignored, because Marathon may be unavailable until the last master is
     // upgraded.
-    let apps = (try? await context.mesos.deployments()) ?? []
+    let apps = (try? await context.mesos.deployments())?.apps ?? []
     return apps.isEmpty ? nil : "Marathon is deploying \(apps.joined(separator: ", "))"
   }
 

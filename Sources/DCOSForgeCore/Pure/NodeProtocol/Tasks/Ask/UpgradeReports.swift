@@ -11,12 +11,15 @@ package struct DeploymentsReport: Hashable, Sendable {
 
   /// The apps and pods being deployed. A deployment that affects neither is listed by its own ID.
   package var apps: [String]
+  package var ids: [String]
 
   package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
     let action = "querying Marathon"
     let report = try NodeReport(result, of: action, on: node.name.description)
     let reading = try report.answer(to: .deployments, of: action, on: node)
-    apps = try reading.answer([Deployment].self, from: "Marathon", on: node).flatMap {
+    let deployments = try reading.answer([Deployment].self, from: "Marathon", on: node)
+    ids = deployments.map(\.id)
+    apps = deployments.flatMap {
       let names = ($0.affectedApps ?? []) + ($0.affectedPods ?? [])
       return names.isEmpty ? [$0.id] : names
     }
