@@ -26,4 +26,20 @@ import Testing
       Self.endpoint, SSHLibraryError(code: ECONNREFUSED, text: "no"))
     #expect(error.category == .unreachable && error.advice.contains("firewall"))
   }
+
+  @Test(arguments: ["Not allowed at this time", "Exceeded MaxStartups"])
+  func busySSHServerIsNotTakenForAnotherService(notice: String) {
+    let error = SSHErrors.handshakeFailed(
+      Self.endpoint, SSHLibraryError(code: 0, text: ""), head: Array("\(notice)\r\n".utf8))
+    #expect(error.code == .sshThrottled && error.observed.contains(notice))
+  }
+
+  @Test func keysInTheAgentNeitherHideTheGivenKeyNorCountAsAMissingPassphrase() {
+    var login = OperatorLogin().at("node")
+    #expect(!login.arguments.contains("IdentitiesOnly=yes"))
+    login.identityFile = "site.pem"
+    #expect(login.arguments.contains("IdentitiesOnly=yes"))
+    let said = "Received disconnect from 10.1.1.1 port 22:2: Too many authentication failures"
+    #expect(OpenSSH.error(said, Self.endpoint).note.contains("IdentitiesOnly=yes"))
+  }
 }

@@ -73,11 +73,13 @@ package enum SSHErrors {
         + "authorized_keys", code: .loginRefused)
   }
 
-  static func throttled(_ endpoint: NodeEndpoint, orItsJumpHost: Bool = false) -> ForgeError {
+  static func throttled(_ endpoint: NodeEndpoint, notice: String, orItsJumpHost: Bool = false)
+    -> ForgeError
+  {
     let place = endpoint.place + (orItsJumpHost ? " or its jump host" : "")
     return unreachable(
       endpoint.node, "sshd at \(place) temporarily refuses connections",
-      observed: "received: \(SSHPenalty.notice)", fix: SSHPenalty.advice, code: .sshThrottled)
+      observed: "received: \(notice)", fix: SSHPenalty.advice, code: .sshThrottled)
   }
 
   /// Returns the error for a failed key exchange, explained by the server's first bytes in `head`.
@@ -106,7 +108,8 @@ package enum SSHErrors {
         endpoint.node, "the SSH key exchange with \(endpoint.place) failed",
         observed: "\(words); \(banner)",
         note: "sshd may be starting, or refusing new connections (MaxStartups)")
-    case .other(SSHPenalty.notice): return throttled(endpoint)
+    case .other(let text) where SSHPenalty.notices.contains(text):
+      return throttled(endpoint, notice: text)
     case .other(let text):
       return unreachable(
         endpoint.node, "the service at \(endpoint.place) is not an SSH server",

@@ -142,9 +142,10 @@ package enum OpenSSH {
   /// `ssh -v` shows sshd's notice; `ssh` passes that option on to the jump host's `ssh`.
   static func throttling(of endpoint: NodeEndpoint, login: [String]) async -> ForgeError? {
     guard let said = try? await run(["-v", "-S", "none"] + login + ["true"]).error,
-      said.contains(SSHPenalty.notice)
+      let notice = SSHPenalty.notices.first(where: { said.contains($0) })
     else { return nil }
-    return SSHErrors.throttled(endpoint, orItsJumpHost: said.contains("from ProxyJump"))
+    return SSHErrors.throttled(
+      endpoint, notice: notice, orItsJumpHost: said.contains("from ProxyJump"))
   }
 
   /// Returns the lines of error output that say more than that the connection ended.
@@ -187,7 +188,11 @@ package enum OpenSSH {
     } else if said.contains("Permission denied") || said.contains("authentication failures") {
       error.summary = "login at \(place) was refused"
       error.note = "a key with a passphrase needs ssh-add"
-      if isConnectionDrop(said) {
+      if said.contains("Too many authentication failures") {
+        error.note =
+          "ssh offered too many keys; name the right one with -i, or in ssh_config with "
+          + "IdentityFile and IdentitiesOnly=yes"
+      } else if isConnectionDrop(said) {
         error.note += ", and so does a key given with -i, for a jump host"
       }
       error.code = .loginRefused

@@ -56,6 +56,8 @@ package struct OperatorLogin: Hashable, Sendable {
       ("-F", configFile), ("-i", identityFile), ("-J", jumpHost), ("-l", user),
       ("-p", port.map(String.init)),
     ]
-    return options.flatMap { flag, value in value.map { [flag, $0] } ?? [] } + ["--", host]
+    // ssh offers the agent's keys first, and sshd allows only six attempts.
+    return options.flatMap { flag, value in value.map { [flag, $0] } ?? [] }
+      + (identityFile == nil ? [] : ["-o", "IdentitiesOnly=yes"]) + ["--", host]
   }
 }

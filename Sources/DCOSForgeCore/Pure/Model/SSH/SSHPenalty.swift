@@ -9,7 +9,8 @@ package enum SSHPenalty {
   package static let pause = Duration.seconds(6)
 
   /// The text that sshd sends in place of its banner to a blocked address, or past `MaxStartups`.
-  package static let notice = "Not allowed at this time"
+  /// The second is that of OpenSSH 8.2 to 9.7.
+  package static let notices = ["Not allowed at this time", "Exceeded MaxStartups"]
 
   package static let advice =
     "wait a minute and try again: sshd blocks an address after failed logins "
