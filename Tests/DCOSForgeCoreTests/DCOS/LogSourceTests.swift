@@ -91,8 +91,17 @@ import Testing
     "", " ", "10", "m", "10 parsecs", "2023-02-29", "2024-13-01", "2024-01-01 25:00", "24:00",
     "2024-01-01; reboot", "$(reboot)", "`x`", "10m'; reboot #", "99999999d", "@", "@x", "--",
     "\u{0}",
-    "2024-01-01 01:02:03:04", "tomorrow's", "１０m",
+    "2024-01-01 01:02:03:04", "tomorrow's", "１０m", "01:02:03.5x", "@17.5h", "01:02:03.5 CET",
+    "01:02+2", "01:02+25:00", "2024-01-01T01:02:03Z+01",
   ]) func sinceRejectsMalformedTimes(_ text: String) {
     #expect(LogRequest.Start(text, now: Self.now) == nil)
+  }
+
+  @Test(
+    arguments: [("+0200", 7200), ("+02:00", 7200), ("+02", 7200), (" -05:30", -19800)],
+    ["2024-01-01T01:02:03", "2024-01-01 01:02:03.039005", "2024-01-01T01:02:03,5"])
+  func sinceHonorsTheOffsetFromUTC(zone: (text: String, seconds: Int64), time: String) {
+    #expect(
+      LogRequest.Start(time + zone.text, now: Self.now) == .epoch(1_704_070_923 - zone.seconds))
   }
 }

@@ -43,7 +43,7 @@ import Testing
     #expect(reading.now.map { $0 > 1_600_000_000 } == true)
     #expect(
       try sandbox.takeCalls() == [
-        "<-q><--no-pager><-o><json><-u><a.service><-u><b.service><--since=-600s><-b><-r>"
+        "<-q><--no-pager><--all><-o><json><-u><a.service><-u><b.service><--since=-600s><-b><-r>"
       ])
   }
 
@@ -103,7 +103,7 @@ import Testing
     #expect(entries.count * line.utf8.count <= LogRequest.byteLimit)
     #expect(
       try sandbox.takeCalls() == [
-        "<-q><--no-pager><-o><json><-u><a.service><--after-cursor=s=1;i=2><-f><--no-tail>"
+        "<-q><--no-pager><--all><-o><json><-u><a.service><--after-cursor=s=1;i=2><-f><--no-tail>"
       ])
   }
 
@@ -209,5 +209,14 @@ import Testing
     let (entries, reading) = try await read(LogRequest(units: ["a.service"]), before: before)
     #expect(entries.count == 1 && reading.isComplete)
     #expect(try await evidence(.master, before: before).isComplete)
+  }
+
+  @Test func longCommandLinesDoNotCountTowardTheByteLimit() async throws {
+    let command = #"{ "_CMDLINE" : "java \"\#(String(repeating: "x", count: 9000))", "#
+    let line = command + SampleOutput.entry(9, #""again""#).dropFirst().dropLast()
+    try journal("yes \(line.shellQuoted)\n")
+    let (entries, reading) = try await read(
+      LogRequest(units: ["a.service"], lines: 600), before: #"timeout() { "${@:4}"; }"#)
+    #expect(entries.count == 600 && !reading.isTruncated && reading.faults.isEmpty)
   }
 }

@@ -33,11 +33,10 @@ import Testing
     #expect(reading.now == 1_704_067_200)
   }
 
-  /// journalctl prints a message as null if it is too long, as a byte array if it is binary, and as
-  /// an array if the field is repeated.
+  /// journalctl prints a message as a byte array if it is binary, and as an array if the field is
+  /// repeated.
   @Test(arguments: [
-    ("null", "(message too long for journalctl to print)"), ("[104,105,255]", "hi\u{FFFD}"),
-    (#"["a",[98,99],null]"#, "a\nbc\n(message too long for journalctl to print)"),
+    ("[104,105,255]", "hi\u{FFFD}"), (#"["a",[98,99]]"#, "a\nbc"),
     (#""tab\tquote\" é""#, "tab\tquote\" é"), (#""""#, ""),
   ])
   func messageFieldIsParsedInEveryFormThatJournalctlPrints(_ json: String, _ text: String) {

@@ -12,6 +12,8 @@ package struct LogText: Sendable {
   private let style: TextStyle
 
   static let widestUnit = 22
+  /// In characters. `-o json` has the whole message.
+  private static let longestMessage = 8192
 
   package init(nodes: [NodeName], units: [String], style: TextStyle) {
     numbers = Dictionary(zip(nodes, 0...)) { first, _ in first }
@@ -26,7 +28,7 @@ package struct LogText: Sendable {
       style.tinted(name, numbers[entry.node] ?? 0) + "  "
       + style.dim(LogRecord.iso(entry.microseconds)) + "  "
       + TerminalText(Self.brief(entry.unit).cut(to: Self.widestUnit).padded(to: unitWidth)) + "  "
-    let lines = entry.message.cleaned
+    let lines = entry.message.shortened(to: Self.longestMessage).cleaned
       .split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
     let isError = entry.priority.map { $0 <= 3 } ?? false
     return lines.map { head + (isError ? style.red($0) : TerminalText($0)) }

@@ -38,18 +38,15 @@ package struct LogEntry: Hashable, Sendable {
   }
 }
 
-/// The stand-in for a message that `journalctl` omits because it is longer than 4 KiB.
-private let tooLong = "(message too long for journalctl to print)"
-
-/// A field in `journalctl -o json`, which is a string, a byte array if it is not UTF-8, null if it
-/// is too long, or an array of values.
+/// A field in `journalctl --all -o json`: a string, a byte array if it is not UTF-8, or an array of
+/// values.
 private struct JournalField: Decodable {
   var text: String
 
   init(from decoder: any Decoder) throws {
     let container = try decoder.singleValueContainer()
     if container.decodeNil() {
-      text = tooLong
+      text = ""
     } else if let plain = try? container.decode(String.self) {
       text = plain
     } else if let bytes = try? container.decode([UInt8].self) {
@@ -83,13 +80,10 @@ struct JournalLine: Decodable {
     let fields = try decoder.container(keyedBy: CodingKeys.self)
     cursor = try fields.decode(JournalField.self, forKey: .cursor)
     time = try fields.decode(JournalField.self, forKey: .time)
-    // journalctl prints a null `MESSAGE` if the message is too long. Any other null field is
-    // treated as absent.
-    message =
-      fields.contains(.message) ? try fields.decode(JournalField.self, forKey: .message) : nil
     func optional(_ key: CodingKeys) throws -> JournalField? {
       try fields.decodeIfPresent(JournalField.self, forKey: key)
     }
+    message = try optional(.message)
     object = try optional(.object)
     about = try optional(.about)
     unit = try optional(.unit)

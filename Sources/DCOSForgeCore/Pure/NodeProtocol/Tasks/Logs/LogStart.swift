@@ -1,9 +1,9 @@
 import FoundationEssentials
 
 extension LogRequest.Start {
-  /// Parses a time as `journalctl --since` does, but in UTC. It may be a duration such as `2h30m`
-  /// or `1 day ago`, a date, a time of day, both, ISO 8601, `@SECONDS`, `today` or `yesterday`. The
-  /// text is never sent to a node. `now` is in seconds since 1970.
+  /// Parses a time as `journalctl --since` does, but in UTC unless it has an offset. It may be a
+  /// duration such as `2h30m` or `1 day ago`, a date, a time of day, both, ISO 8601, `@SECONDS`,
+  /// `today` or `yesterday`. The text is never sent to a node. `now` is in seconds since 1970.
   package init?(_ text: String, now: Int64) {
     let text = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     let midnight = now - now % 86400
@@ -14,11 +14,11 @@ extension LogRequest.Start {
     } else if text == "yesterday" {
       self = .epoch(midnight - 86400)
     } else if text.hasPrefix("@") {
-      guard let seconds = Self.number(text.dropFirst().prefix { $0 != "." }) else { return nil }
+      guard let seconds = Self.number(Self.withoutFraction(text.dropFirst())) else { return nil }
       self = .epoch(seconds)
     } else if let seconds = Self.duration(text) {
       self = .secondsAgo(seconds)
-    } else if let seconds = Self.point(text, midnight: midnight) {
+    } else if let seconds = Self.point(text, now: now) {
       self = .epoch(seconds)
     } else {
       return nil
@@ -43,6 +43,10 @@ extension LogRequest.Start {
     let isNumber =
       (1...11).contains(text.utf8.count) && text.utf8.allSatisfy { (0x30...0x39).contains($0) }
     return isNumber ? Int64(text) : nil
+  }
+
+  private static func withoutFraction(_ seconds: Substring) -> Substring {
+    seconds.replacing(/[.,][0-9]+$/, with: "")
   }
 
   /// The supported units of systemd.time(7), with their lengths in seconds.
@@ -74,13 +78,18 @@ extension LogRequest.Start {
   }
 
   /// Parses a date with an optional time, or a time of day that refers to today.
-  private static func point(_ text: String, midnight: Int64) -> Int64? {
-    var words = text.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
-    if words.last == "UTC" { words.removeLast() }
-    if words.count == 1, let letter = words[0].firstIndex(of: "T") {
-      words = [String(words[0][..<letter]), String(words[0][words[0].index(after: letter)...])]
-      if words[1].hasSuffix("Z") { words[1].removeLast() }
+  private static func point(_ text: String, now: Int64) -> Int64? {
+    guard let zoned = text.wholeMatch(of: /(.*:[\d.,]+) ?([-+])(\d\d)(?::?(\d\d))?/) else {
+      return local(text.replacing(#/ UTC$|Z$/#, with: ""), midnight: now - now % 86400)
     }
+    guard let size = time("\(zoned.3):\(zoned.4 ?? "00")") else { return nil }
+    let offset = zoned.2 == "-" ? -size : size
+    let midnight = now + offset - (now + offset) % 86400
+    return local(String(zoned.1), midnight: midnight).map { $0 - offset }
+  }
+
+  private static func local(_ text: String, midnight: Int64) -> Int64? {
+    let words = text.split(omittingEmptySubsequences: false) { " T".contains($0) }.map(String.init)
     switch words.count {
     case 1: return day(words[0]) ?? time(words[0]).map { midnight + $0 }
     case 2:
@@ -102,8 +111,8 @@ extension LogRequest.Start {
     guard (2...3).contains(parts.count) else { return nil }
     var seconds: Int64 = 0
     for (index, limit) in [24, 60, 60].enumerated() {
-      // Fractions of a second in a time of day are ignored.
-      let part = index < parts.count ? parts[index].prefix { index < 2 || $0 != "." } : "0"
+      let written = index < parts.count ? parts[index][...] : "0"
+      let part = index < 2 ? written : withoutFraction(written)
       guard part.utf8.count <= 2, let value = number(part), value < limit else { return nil }
       seconds = seconds * 60 + value
     }

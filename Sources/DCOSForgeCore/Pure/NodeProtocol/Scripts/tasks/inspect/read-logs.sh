@@ -14,14 +14,16 @@ ended() {
   json source name "$1" status: "$2"
 }
 
-# read_newest NAME LINES COMMAND...: prints the command's output, up to LINES and `limit` bytes.
+# read_newest NAME LINES COMMAND...: prints the command's output, up to LINES and `limit` bytes. Each
+# journal entry repeats its program's command line, which for a JVM would fill most of that.
 read_newest() {
   local name=$1 count=$2 statuses
   shift 2
-  timeout -k 1 "$seconds" "$@" </dev/null 2>&1 | head -n "$count" | head -c "$limit"
+  timeout -k 1 "$seconds" "$@" </dev/null 2>&1 | head -n "$count" |
+    sed -E '/^\{/s/("_CMDLINE" ?: ?")[^"\\]*(\\.[^"\\]*)*/\1/' | head -c "$limit"
   statuses=("${PIPESTATUS[@]}")
   # SIGPIPE (141) caused by the line count does not count as truncation.
-  ((statuses[0] != 141)) || statuses[0]=${statuses[1]}
+  ((statuses[0] != 141)) || statuses[0]=${statuses[2]}
   ended "$name" "${statuses[0]}"
 }
 
@@ -44,7 +46,7 @@ printf -v now '%(%s)T' -1
 json journal now: "$now"
 
 if ((${#units[@]})); then
-  words=(journalctl -q --no-pager -o json)
+  words=(journalctl -q --no-pager --all -o json)
   for unit in "${units[@]}"; do
     if ((own)); then words+=("_SYSTEMD_UNIT=$unit"); else words+=(-u "$unit"); fi
   done
