@@ -19,5 +19,6 @@ import Testing
     #expect(text.excerpt == text && (text + "é").excerpt == text + "…")
     #expect("a\u{1B}b".excerpt == "a\\u{1b}b")
     #expect("abcd".cut(to: 4) == "abcd" && "abcde".cut(to: 4) == "abc…" && "a".cut(to: 0) == "")
+    #expect("日次集計".cut(to: 8) == "日次集計" && "日次集計".cut(to: 6) == "日次…")
   }
 }

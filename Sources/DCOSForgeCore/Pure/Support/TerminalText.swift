@@ -129,8 +129,13 @@ extension String {
     // The text is first limited to eight Unicode scalars per column, because one character can have
     // any number of scalars, although in legitimate text it rarely has many.
     let text = shortened(to: 8 * width)
-    return text.count <= width
-      ? text : String(text.prefix(max(0, width - 1))) + (width > 0 ? "…" : "")
+    guard text.terminalWidth > width else { return text }
+    var used = 0
+    let kept = text.prefix {
+      used += String($0).terminalWidth
+      return used < width
+    }
+    return kept + (width > 0 ? "…" : "")
   }
 }
 
