@@ -116,6 +116,15 @@ import Testing
     }
   }
 
+  @Test(arguments: ["resolvers:\n\t- 10.1.1.1\n", "a: 1\n b: 2\n", "- a list\n", ""])
+  func renderReportsAConfigurationThatDCOSCannotRead(text: String) async throws {
+    try await Executable.withGenconf(text) { tool in
+      try tool.write("version: 1\ndcos: {genconf: g}\n", to: "dcosforge.yaml")
+      let rendered = try await tool.run("render", "config")
+      #expect(rendered.status == .exited(3) && rendered.standardError.contains("error"))
+    }
+  }
+
   @Test func validateRejectsMasterListThatDiffersFromClusterFile() async throws {
     try await Executable.withGenconf(Self.good.replacing("10.1.1.51", with: "10.1.1.52")) { tool in
       try tool.write("version: 1\ndcos: {genconf: g}\n", to: "dcosforge.yaml")

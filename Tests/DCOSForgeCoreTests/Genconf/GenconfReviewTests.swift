@@ -280,4 +280,27 @@ import Testing
     let findings = Genconf.evaluate(Genconf.file([]), contents: contents).findings
     #expect(findings.filter { $0.id == "ip-detect" }.map(\.severity) == [.warning])
   }
+
+  @Test(arguments: [
+    ("172.17.0.10", true), ("10.1.1.200", true), ("10.1.1.1", false), ("10.9.9.9", false),
+  ])
+  func everyAddressThatNodesNeedIsComparedWithTheRangesThatHideIt(host: String, isHidden: Bool) {
+    let edits: [String: (inout ClusterSpec) -> Void] = [
+      "time.servers": { $0.time.servers = [.host(host)] },
+      "proxy.url": { $0.site.proxy = ProxySpec(url: "http://\(host):3128") },
+      "packages.repositories": {
+        $0.packages.repositories = [.init(id: "a", baseURL: "http://\(host)/el7")]
+      },
+      "dcos.nginx.image": { $0.dcos.nginxImage = "\(host):5000/nginx:1.25" },
+    ]
+    for (key, edit) in edits {
+      var spec = Samples.spec
+      edit(&spec)
+      let review = EvaluatedGenconf(
+        config: Array(Genconf.file([]).utf8), file: "config.yaml", contents: Genconf.contents(),
+        for: spec)
+      let keys = review.evaluation.findings.filter { $0.id == "network-overlap" }.map(\.parameter)
+      #expect(keys == (isHidden ? [key] : []))
+    }
+  }
 }

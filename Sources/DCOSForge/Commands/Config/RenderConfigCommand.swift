@@ -22,6 +22,10 @@ struct RenderConfigCommand: ParsableCommand {
     let contents = try GenconfDirectory(of: spec).contents()
     let filled = FilledGenconf(
       config: contents.config, file: contents.configPath, cluster: spec)
+    guard !filled.entries.isEmpty else {
+      let review = contents.evaluated(for: spec)
+      throw InvalidConfiguration(findings: review.findings(of: contents.config, spec.dcos.version))
+    }
     let text = filled.annotated
     Console.standard.printData(secrets.showSecrets ? text : Redaction().settings(text))
   }

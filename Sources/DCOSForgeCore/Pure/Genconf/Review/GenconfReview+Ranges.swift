@@ -44,14 +44,48 @@ extension GenconfReview {
       found.append(values[name].flatMap { outer("the address", name, $0) })
     }
     found += zooKeeperHosts.map { outer("the ZooKeeper", "exhibitor_zk_hosts", $0.host) }
-    let resolvers: [String] = cluster?.network.resolvers.map(\.description) ?? []
-    var planned = resolvers.filter { !$0.hasPrefix("198.51.100.") }
-      .map { outer("the resolver", "network.resolvers", $0) }
-    if let proxy = cluster?.site.proxy {
-      planned.append(outer("the address", "proxy.url", proxy.url))
+    return found.compactMap(\.self) + plannedAddresses
+  }
+
+  /// The addresses in the cluster file that the nodes connect to.
+  private var plannedAddresses: [ExternalAddress] {
+    guard let cluster else { return [] }
+    let resolvers = cluster.network.resolvers.map(\.description)
+    let timeServers = cluster.time.servers.compactMap { server -> String? in
+      if case .host(let host) = server { host } else { nil }
     }
-    for index in planned.indices { planned[index]?.isUsedByDCOS = false }
-    return (found + planned).compactMap(\.self)
+    let repositories = cluster.packages.repositories.flatMap { [$0.baseURL, $0.key ?? ""] }
+    let pulled = cluster.dcos.nginxArchive == nil ? [cluster.dcos.nginxImage] : []
+    let lists: [(what: String, key: String, items: [String])] = [
+      ("the resolver", "network.resolvers", resolvers.filter { !$0.hasPrefix("198.51.100.") }),
+      ("the address", "proxy.url", [cluster.site.proxy?.url ?? ""]),
+      ("the time server", "time.servers", timeServers),
+      ("the repository", "packages.repositories", repositories),
+      ("the registry", "dcos.nginx.image", pulled),
+    ]
+    return lists.flatMap { what, key, items in
+      items.compactMap { item in
+        IPv4Address(URLAuthority(of: item).host).map {
+          ExternalAddress(what: what, parameter: key, item: item, address: $0, isUsedByDCOS: false)
+        }
+      }
+    }
+  }
+
+  /// Reports addresses in a subnet that libvirt manages, where only the nodes and the gateway are.
+  func vacantAddresses() -> [GenconfFinding] {
+    guard let cluster, cluster.imported == nil, cluster.network.mode != .bridge else { return [] }
+    var seen = Set(cluster.nodes.map(\.address) + [cluster.network.gateway])
+    return plannedAddresses.filter {
+      cluster.network.cidr.contains($0.address) && seen.insert($0.address).inserted
+    }
+    .map {
+      finding(
+        "network-overlap", $0.parameter, item: $0.item,
+        "\($0.what) \($0.address) is inside the nodes' own network \(cluster.network.cidr), but is "
+          + "neither a node nor the gateway",
+        "use the gateway \(cluster.network.gateway) for the host, or choose another network.cidr")
+    }
   }
 
   func overlaps() -> [GenconfFinding] {

@@ -30,7 +30,8 @@ struct GenconfReview {
     let all =
       keys() + notationFindings() + cloud() + durations() + names() + bootstrap() + masters()
       + resolvers() + urls() + proxies() + zooKeeperFindings() + overlaps() + importedOverlaps()
-      + services() + credentials() + generation() + templates() + scripts() + staleValueFindings()
+      + vacantAddresses() + services() + credentials() + generation() + templates() + scripts()
+      + staleValueFindings()
     var counts: [String: Int] = [:]
     let shown = all.filter { finding in
       counts[finding.id, default: 0] += 1
