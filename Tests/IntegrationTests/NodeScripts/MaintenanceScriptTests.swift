@@ -234,6 +234,9 @@ import Testing
     let bytes = #"printf '\6\0\0\0\n\4cpus\17\0\0\0\n\4disk:\7\n\5\n\3a#b'"#
     #expect(try await volumes(after: bytes + " >meta/resources/resources.info") == ["a#b"])
     #expect(try await volumes(after: bytes + " | head -c 20 >meta/resources/resources.info") == nil)
+    #expect(try await volumes(after: "rm -r /var/lib/mesos") == [], "the agent has never started")
+    try node.write("var/lib/dcos/mesos-resources", "")
+    #expect(try await !node.run(NodeTask.repairMesos(.listCheckpointedVolumes).script).succeeded)
   }
 
   @Test(arguments: [true, false])

@@ -32,12 +32,16 @@ part_inspect_agent() {
   [[ ! -s $REPLY/meta/resources/resources.info ]] || detail+=' reservations'
 }
 
+# has_ever_started WORK-DIRECTORY: whether the agent may have. Its first start creates that directory
+# and mesos-resources (make_disk_resources.py), and an unmounted disk leaves its mount point.
+has_ever_started() { [[ -e $1 || -e /var/lib/mesos || -e /var/lib/dcos/mesos-resources ]]; }
+
 # Reads the checkpoint, because the agent itself does not start while Mesos has no leader.
 part_list_checkpointed_volumes() {
   find_agent_work_dir
   if [[ -d $REPLY/meta ]]; then
     /opt/mesosphere/bin/dcos-shell python3 -c "$program" --volumes "$REPLY/meta"
-  elif [[ -e /opt/mesosphere/active ]]; then
+  elif [[ -e /opt/mesosphere/active ]] && has_ever_started "$REPLY"; then
     die "the Mesos agent has no checkpoint in $REPLY"
   fi
 }
