@@ -9,6 +9,8 @@ DCOSFORGE ?= .build/release/dcosforge
 PREFIX ?= /usr/local
 # The size of the lab's cluster: seven, small or tiny. Default: the existing cluster's, else seven.
 LAB ?=
+# The seed with which test-simulation samples a set that would take over half an hour.
+SAMPLE ?= $(shell git rev-list --count HEAD 2>/dev/null || echo 0)
 # Runs `swift test` with the integration tests; shows only failures, skips and the summary.
 SWIFT_TEST = Tests/run
 # For long runs and timing assertions: all modules optimized, in a separate build directory.
@@ -126,7 +128,7 @@ test-native: build ## test the lab's native nodes, and that they leave the host 
 .PHONY: test-simulation
 test-simulation: ## test many simulation seeds, step orders and malformed responses
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	DCOSFORGE_SEEDS=$(or $(SEEDS),1000) DCOSFORGE_EXHAUSTIVE=1 \
+	DCOSFORGE_SEEDS=$(or $(SEEDS),1000) DCOSFORGE_EXHAUSTIVE=$(SAMPLE) \
 		$(OPTIMIZED_TEST) --filter '$(SWEEPS)'
 	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(OPTIMIZED_TEST) --skip-build \
 		--filter 'HostileNumber|RunOrderTests'

@@ -17,6 +17,8 @@ import Testing
 @Suite(.limited(.cpu)) struct ExhaustiveTests {
   /// The number of cases sampled from each set of faults.
   private static let sample = min(5, TestSize.seeds(default: 1))
+  /// The work of one CPU in an optimized build. A larger set is always sampled.
+  private static let awaitsInHalfAnHour = 33_000_000
 
   /// A cluster of a bootstrap node, three masters and one agent.
   private static let rehearsal: Rehearsal = {
@@ -99,12 +101,16 @@ import Testing
   }
 
   private func expectRecovery(
-    _ set: String, _ scenarios: [Scenario], _ location: SourceLocation = #_sourceLocation
+    _ set: String, _ scenarios: [Scenario], awaitsEach: Int = 0,
+    _ location: SourceLocation = #_sourceLocation
   ) {
-    let step = TestSize.isExhaustive ? 1 : max(1, scenarios.count / Self.sample)
+    let step =
+      TestSize.isExhaustive
+      ? 1 + scenarios.count * awaitsEach / Self.awaitsInHalfAnHour
+      : max(1, scenarios.count / Self.sample)
     // Start each set of faults at a different offset, so that the sets do not all inject their
     // sampled faults at the same moments of the simulated command.
-    let first = set.utf8.reduce(0) { $0 + Int($1) } % step
+    let first = set.utf8.reduce(Int(TestSize.sampleSeed)) { $0 + Int($1) } % step
     let chosen = stride(from: first, to: scenarios.count, by: step).map { scenarios[$0] }
     // One set can have 10,000 scenarios, so a CPU for each set would leave the others idle.
     let failures = Locked<[String]>([])
@@ -116,7 +122,9 @@ import Testing
       Issue.record("\(failure)", sourceLocation: location)
     }
     #expect(!chosen.isEmpty, sourceLocation: location)
-    print("exhaustive: \(set): tried \(chosen.count) of \(scenarios.count)")
+    print(
+      "exhaustive: \(set): tried \(chosen.count) of \(scenarios.count), seed \(TestSize.sampleSeed)"
+    )
   }
 
   @Test(arguments: Subject.allCases) func everyCommandSucceedsWhenNoFaultIsInjected(
@@ -198,7 +206,8 @@ import Testing
     let jobs = try #require(subject.reference.simulationRun.commandRuns.first?.jobs)
     #expect(jobs >= subject.minimumCounts.awaits)
     expectRecovery(
-      "\(subject): a kill at an await", (1...jobs).map { subject.scenario(.killAtJob($0)) })
+      "\(subject): a kill at an await", (1...jobs).map { subject.scenario(.killAtJob($0)) },
+      awaitsEach: jobs)
   }
 
   @Test(arguments: Subject.journaled) func clusterRecoversAfterARunIsKilledAtAnyJournalRecord(

@@ -10,6 +10,9 @@ enum TestSize {
   /// Whether to run every scenario instead of a sample.
   static let isExhaustive = environment["DCOSFORGE_EXHAUSTIVE"] != nil
 
+  /// The seed that selects the sample of a set that is too large even then.
+  static let sampleSeed = environment["DCOSFORGE_EXHAUSTIVE"].flatMap { UInt32($0) } ?? 0
+
   static func seeds(default count: Int) -> Int {
     environment["DCOSFORGE_SEEDS"].flatMap { Int($0) } ?? count
   }
