@@ -11,7 +11,6 @@ from typing import Any
 
 Event = dict[str, Any]
 
-OWN_PARTS = ("planning", "slots", "checks", "idle")
 # These steps only verify. The health check is one too, from when the cluster is healthy.
 CHECKS = {"ip-detect", "reach-peers", "fetch", "verify-served", "preflight", "quorum-guard"}
 GATE_PROGRESS = "consecutive checks passed"
@@ -73,7 +72,9 @@ def critical_path(events: list[Event]) -> list[Step]:
 
 
 def own_seconds(events: list[Event], wall: float) -> Counter[str]:
-    """By part. Planning includes all that the process does before and after its steps."""
+    """Planning is all before and after the steps, slots the waits for a limit of `parallel`, and
+    idle the pause before each poll that succeeded.
+    """
     path = critical_path(events)
     first = min(step.started for step in read_steps(events).values())
     ready = [first] + [step.ended for step in path]

@@ -7,7 +7,6 @@ import statistics
 import time
 from dataclasses import asdict, dataclass
 
-from critical_path import OWN_PARTS
 from up_cases import QUESTION, STATUS, WIPE
 from up_sides import BY_HAND, OURS, Timing
 
@@ -66,27 +65,16 @@ def markdown(head: list[str], rows: list[list[str]]) -> str:
 
 
 def time_table(title: str, sides: list[str], rows: Rows) -> str:
-    """The median seconds of each case, and the ratios of its pairs."""
+    """The median seconds of each case, and the median ratio of its pairs."""
     lines = []
     for case, row in rows.items():
         cells = [f"{statistics.median(one.seconds for one in row[side]):.0f} s" for side in sides]
         if len(sides) > 1:
             pairs = zip(row[OURS], row[BY_HAND], strict=True)
             ratios = [ours.seconds / script.seconds for ours, script in pairs]
-            cells += [f"{statistics.median(ratios):.2f}", ", ".join(f"{r:.2f}" for r in ratios)]
+            cells.append(f"{statistics.median(ratios):.2f}")
         lines.append([case, *cells])
-    return markdown([title, *sides, *(["ratio", "of each pair"] if len(sides) > 1 else [])], lines)
-
-
-def share_table(rows: Rows) -> str:
-    """The median seconds of the critical path in which no node works."""
-    lines = []
-    for case, row in rows.items():
-        runs = row[OURS]
-        cells = [f"{statistics.median(r.details[part] for r in runs):.1f} s" for part in OWN_PARTS]
-        shares = [sum(run.details[part] for part in OWN_PARTS) / run.seconds for run in runs]
-        lines.append([case, *cells, f"{statistics.median(shares):.0%}"])
-    return markdown(["own share", *OWN_PARTS, "of the run"], lines)
+    return markdown([title, *sides, *(["ratio"] if len(sides) > 1 else [])], lines)
 
 
 def question_line(wipes: list[Measurement]) -> str:
@@ -103,7 +91,6 @@ def report(title: str, cases: list[str], sides: list[str], rows: Rows) -> str:
         parts.append(f"Not measured: {'; '.join(missing)}.")
     if len({one.executable for row in rows.values() for side in sides for one in row[side]}) > 1:
         parts.append("The script's times include some from an earlier run of the benchmark.")
-    if OURS in sides:
-        parts.append(share_table(rows))
-        parts += [question_line(rows[WIPE][OURS])] if WIPE in rows else []
+    if OURS in sides and WIPE in rows:
+        parts.append(question_line(rows[WIPE][OURS]))
     return "\n\n".join(parts)

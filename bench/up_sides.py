@@ -3,7 +3,6 @@
 Each starts on an empty hypervisor, so the first `up` is measured whichever cases are wanted.
 """
 
-import json
 import os
 import pathlib
 import pty
@@ -13,7 +12,6 @@ import tempfile
 import time
 from collections.abc import Iterator
 
-from critical_path import own_seconds
 from measuring import DCOSFORGE, HERE, Cost, said
 from up_cases import AGAIN, FIRST, QUESTION, RESTART, START, STATUS, WIPE
 
@@ -99,7 +97,7 @@ class Cluster:
         return logged(self.log, *self.env, DCOSFORGE, *arguments)
 
     def timed(self, case: str, *arguments: str) -> Timing:
-        """A command that must leave the cluster healthy, with the parts of its own share."""
+        """A command that must leave the cluster healthy."""
         earlier = set(self.journal.read_text().splitlines(True)) if self.journal.exists() else set()
         os.sync()
         seconds = self.run(*arguments)
@@ -110,7 +108,7 @@ class Cluster:
         with self.log.with_suffix(".ndjson").open("a") as file:
             file.write(self.events)
         logged(self.log, *self.env, SCRIPT, "check")
-        return case, seconds, dict(own_seconds(list(map(json.loads, lines)), seconds))
+        return case, seconds, {}
 
     def warm_wipe(self) -> Timing:
         wipe = "wipe", "lxb001", "--rejoin"
