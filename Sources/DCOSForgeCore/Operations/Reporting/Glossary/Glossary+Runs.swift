@@ -7,7 +7,7 @@ extension Glossary {
     network: the libvirt network with its fixed hosts
     pool: the storage pool
     base-image: the base image in the pool, named by its SHA-256
-    drain: an agent whose VM is about to be removed has stopped its tasks, from DC/OS 2.0 on
+    drain: an agent whose VM is about to be removed has stopped its tasks
     quorum-guard: the remaining masters keep the quorum without the node
     remove: a node's VM of an earlier generation is gone; its disks stay, unless the losses say so
     reimage: an agent's checkpoint is saved and its system disk erased; its data disks stay
