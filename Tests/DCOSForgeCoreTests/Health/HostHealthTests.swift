@@ -346,6 +346,9 @@ import Testing
     sample.kill("lxzk02")
     #expect(sample.health.firstCause == HealthCause(node: Samples.name(name), component: .address))
     #expect(sample.check(.address, on: name)?.evidence.contains("br-5d0e9a1c22f7") == true)
+    var withDeadTarget = sample
+    withDeadTarget.kill("lxzk01")
+    #expect(withDeadTarget.check(.address, on: name)?.state == .ok)
     sample.change(name) { $0.failedPortProbes = [] }
     #expect(sample.check(.address, on: name)?.state == .ok)
   }

@@ -82,6 +82,7 @@ import Testing
     ("5270:\tfrom all lookup 52\n32766:\tfrom all lookup main\n", true),
     ("9:\tfrom all to 8.8.8.8 lookup main\n10:\tnot from all fwmark 0xca6c lookup 52\n", true),
     ("9:\tfrom all lookup main suppress_prefixlength 0\n10:\tfrom all lookup 52\n", false),
+    ("1:\tfrom all to 10.1.1.0/24 lookup main\n5270:\tfrom all lookup 52\n", false),
   ])
   mutating func vpnTableIsBlamedIfARuleSelectsItBeforeTheMainTable(rules: String, isBlamed: Bool)
     throws

@@ -28,6 +28,11 @@ struct FirewallTests {
     ("-P FORWARD ACCEPT\n-A FORWARD -j REJECT --reject-with icmp-host-prohibited\n", true),
     ("-P FORWARD ACCEPT\n-A DOCKER-ISOLATION-STAGE-2 -j DROP\n", false),
     (table("inet own", policy: "accept", rule: "counter packets 0 bytes 0 drop"), true),
+    (table("inet own", policy: "accept", rule: "log prefix \"denied: \" drop"), true),
+    (table("inet own", policy: "accept", rule: "ct state invalid counter drop"), false),
+    (table("inet own", policy: "drop", rule: "ct state established,related accept"), true),
+    ("-P FORWARD DROP\n-A FORWARD -m policy --dir in --pol ipsec -j ACCEPT\n", true),
+    (table("ip filter", policy: "drop").lowercased() + "-A LIBVIRT_FWO -i dcf12 -j ACCEPT\n", true),
     (table("inet firewalld", policy: "accept", rule: "reject with icmpx admin-prohibited"), false),
     (
       table("inet firewalld", policy: "accept", rule: "iifname \"dcf12\" accept")
@@ -58,6 +63,8 @@ struct FirewallTests {
 
   @Test(arguments: [
     table("inet own", policy: "drop", rule: "iifname @trusted accept"),
+    table("inet own", policy: "drop", rule: "oifname \"eth0\" accept"),
+    table("inet own", policy: "drop", rule: "iifname != \"wan0\" accept"),
     table("inet own", policy: "drop", rule: "iifname \"dcf12\" jump guests"),
     "-P FORWARD ACCEPT\n-A FORWARD -s 10.0.0.0/8 -p tcp -j DROP\n",
   ])

@@ -67,7 +67,8 @@ import Testing
     let secrets = [
       "etc/ssh/ssh_host_ed25519_key", "var/lib/cloud/instances/c-n-1/user-data.txt",
       "var/lib/dcosforge/log/yum.log", "etc/dcosforge-proxy.env",
-      "etc/yum.repos.d/dcosforge-site.repo",
+      "etc/yum.repos.d/dcosforge-site.repo", "var/lib/yum/yumdb/x/1-xz/origin_url",
+      "var/cache/yum/x86_64/7/dcosforge-site/repomd.xml", "var/log/dnf.librepo.log",
     ]
     for path in secrets { try sandbox.write(path, "own http://jo:secret@proxy:3128\n") }
     let manager = FileManager.default

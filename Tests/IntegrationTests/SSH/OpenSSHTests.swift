@@ -151,6 +151,28 @@ import Testing
     #expect(succeeded)
   }
 
+  @Test(arguments: [false, true])
+  func loginSucceedsWithTheGivenKeyOrOneInTheAgent(isInAgent: Bool) async throws {
+    var login = try server.operatorLogin().at("127.0.0.1", port: server.port)
+    let good = server.directory + "/id"
+    let others = try (1...7).map { number in
+      let path = server.directory + "/other-\(number)"
+      try PrivateFile.write(try KeyPair.generate(comment: "").privateKeyFile.utf8, to: path)
+      return path
+    }
+    let socket = server.directory + "/agent"
+    let agent = try await LocalProgram.start(
+      ["/usr/bin/ssh-agent", "-D", "-a", socket], log: socket + ".log")
+    defer { kill(agent, SIGTERM) }
+    let load = #"until [ -S "$0" ]; do sleep 0.1; done; SSH_AUTH_SOCK=$0 ssh-add "$@""#
+    let loaded = try await LocalProgram.run(
+      ["/bin/sh", "-c", load, socket] + (isInAgent ? [good] : others))
+    try #require(loaded.succeeded)
+    try configure("IdentityAgent \(socket)")
+    login.identityFile = isInAgent ? others[0] : good
+    #expect(try await connect(login).run(.shell("true"), timeout: .seconds(60)).succeeded)
+  }
+
   @Test func errorForARefusedLoginAtAJumpHostIncludesTheOutputOfSSH() async throws {
     var login = try server.operatorLogin().at("127.0.0.1", port: server.port)
     login.jumpHost = "nobody@node"

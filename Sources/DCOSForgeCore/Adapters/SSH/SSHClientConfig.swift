@@ -46,6 +46,7 @@ package struct SSHClientConfig: Sendable {
         ("HostName", node.address.description), ("User", login.user.map(Self.word)),
         ("Port", login.port.map(String.init)), ("ProxyJump", login.jumpHost),
         ("IdentityFile", login.identityFile.flatMap { try? Self.quoted($0) }),
+        ("IdentitiesOnly", login.identityFile.map { _ in "yes" }),
       ]
       return settings.compactMap { key, value in value.map { (key, $0) } } + [Self.unshared]
     }

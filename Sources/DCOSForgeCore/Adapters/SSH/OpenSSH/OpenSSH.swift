@@ -190,8 +190,7 @@ package enum OpenSSH {
       error.note = "a key with a passphrase needs ssh-add"
       if said.contains("Too many authentication failures") {
         error.note =
-          "ssh offered too many keys; name the right one with -i, or in ssh_config with "
-          + "IdentityFile and IdentitiesOnly=yes"
+          "ssh offered too many keys; set IdentityFile and IdentitiesOnly=yes in ssh_config"
       } else if isConnectionDrop(said) {
         error.note += ", and so does a key given with -i, for a jump host"
       }

@@ -12,7 +12,7 @@ final class OpenSSHConnection: CommandChannel {
   private let connectTimeout: Duration
   private let queue: LoginQueue
   private let refused: RefusedLogins
-  private let state = Locked((failure: ForgeError?.none, hasLoggedIn: false))
+  private let state = Locked((failure: ForgeError?.none, hasLoggedIn: false, offersAllKeys: false))
 
   private static let hangUpTimeout = Duration.seconds(2)
   /// The most attempts at a login that sshd drops.
@@ -71,6 +71,13 @@ final class OpenSSHConnection: CommandChannel {
         outcome.delay = delay
         return outcome
       }
+      // A node may accept only a key in the agent, which ssh has not offered yet.
+      if endpoint.login?.identityFile != nil, let said = command.diagnostics,
+        said.contains("Permission denied"), !OpenSSH.isConnectionDrop(said),
+        !state.withLock({ exchange(&$0.offersAllKeys, with: true) })
+      {
+        continue
+      }
       guard let said = command.diagnostics, said.isEmpty || OpenSSH.isConnectionDrop(said) else {
         throw failure(command.diagnostics)
       }
@@ -110,7 +117,8 @@ final class OpenSSHConnection: CommandChannel {
     _ request: CommandRequest, _ options: [String], _ input: InputReader?, _ output: OutputHandler?,
     starting: () -> Void = {}
   ) async throws(ForgeError) -> FramedCommand {
-    let words = options + login + [String(decoding: request.line, as: UTF8.self)]
+    let keys = state.withLock(\.offersAllKeys) ? ["-o", "IdentitiesOnly=no"] : []
+    let words = options + keys + login + [String(decoding: request.line, as: UTF8.self)]
     var ssh = await Configuration.program("ssh", words, detached: true)
     // On cancellation, delay killing `ssh`, so that there is time to send SIGHUP to the remote
     // command. The teardown step sends SIGCONT because that signal has no effect.

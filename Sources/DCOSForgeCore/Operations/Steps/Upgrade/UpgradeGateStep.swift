@@ -56,7 +56,8 @@ struct UpgradeGateStep: Step {
         error.next = [
           .retry("run it again once the deployment has ended"),
           .external(
-            .fixNode, "stop a deployment that cannot end, which leaves its tasks as they are",
+            .fixNode,
+            "if it cannot end, correct the app's definition, which stays in force, or stop it",
             command: .local(["dcos", "marathon", "deployment", "stop", first.shortened(to: 64)])),
           .revert(),
         ]

@@ -108,12 +108,14 @@ extension Doctor {
   private func bridge(_ hypervisor: HypervisorSpec) async -> [DoctorCheck] {
     guard spec.network.mode == .bridge else { return [] }
     let name = hypervisor.bridge ?? spec.network.name
-    let answer: BridgeRecord?
+    var answer: BridgeRecord?
     do throws(ForgeError) {
       answer = try await hypervisors.named(hypervisor.name).bridge(name)
     } catch {
       return [bridge(name, on: hypervisor, unread: error)]
     }
+    // The check `network` has the kernel's own word on a local bridge.
+    if hypervisor.isLocal, workstation.interfaces[name] != nil { answer?.isActive = true }
     return [Self.bridge(name, on: hypervisor.uri, answer)]
   }
 

@@ -64,6 +64,8 @@ extension ClusterHealth {
     let neighbours = Self.neighbours(observations)
     let conflicts = Self.addressConflicts(observations, neighbours, nodes: ordered)
     let addresses = nodes.map(\.address).sorted()
+    let responding = Set(
+      nodes.filter { (try? observations[$0.name]?.reading.get()) != nil }.map(\.address))
     let drained = observations.values.count { $0.drain != nil }
     var health = ordered.map { node in
       var seen =
@@ -74,6 +76,7 @@ extension ClusterHealth {
       seen.knownAddresses += neighbours[node.mac] ?? []
       seen.addressConflict = conflicts[node.name]
       seen.clusterAddresses = addresses
+      seen.respondingAddresses = responding
       seen.drainedAgents = drained
       return NodeHealth(seen, of: node, version: version, clocks)
     }

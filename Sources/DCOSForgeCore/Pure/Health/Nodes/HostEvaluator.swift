@@ -76,9 +76,11 @@ struct HostEvaluator {
   /// may have several networks on purpose, so the route must have a visible effect.
   private func routeConflict(_ reading: HealthReport) -> Observation? {
     let detected = reading.detected.flatMap { IPv4Address($0.text.trimmed) }
-    let silent = Set(reading.failedPortProbes.filter { !$0.isRefused }.map(\.server))
+    let silent = reading.failedPortProbes.filter { !$0.isRefused && $0.lostPacketSize == nil }
+      .compactMap { IPv4Address($0.server) }
+    let hidden = seen.respondingAddresses.intersection(silent)
     return reading.routes.first {
-      $0.source != node.address && ($0.source == detected || silent.contains("\($0.target)"))
+      $0.source != node.address && ($0.source == detected || hidden.contains($0.target))
     }
     .map {
       let seen = "routes \($0.target), which is another node, to \($0.interface) (\($0.source))"

@@ -64,6 +64,8 @@ package struct NodeObservation: Sendable {
   var addressConflict: String?
   /// The addresses of all nodes that are checked together with this one, in ascending order.
   var clusterAddresses: [IPv4Address] = []
+  /// Those of them whose nodes have sent a report.
+  var respondingAddresses: Set<IPv4Address> = []
 
   /// Whether nothing responds at the node's address, not even to refuse a login.
   package var isSilent: Bool {

@@ -23,12 +23,21 @@ package struct Firewall: Hashable, Sendable {
     /// The verdict of a chain's policy, or of a rule without conditions.
     var fixedVerdict: Substring? {
       guard isInBaseChain else { return nil }
-      if words[0] == "-p" || words.contains("policy") { return words.last }
+      if isPolicy { return words.last }
       if words[0] == "-a" { return words.count > 3 && words[2] == "-j" ? words[3] : nil }
-      return words.first { !["counter", "packets", "bytes", "log"].contains($0) && Int($0) == nil }
+      // nft prints a rule's conditions before its statements.
+      let verdict = words.first { ["accept", "drop", "reject"].contains($0) }
+      return ["counter", "log", verdict].contains(words[0]) ? verdict : nil
     }
 
     var isPolicy: Bool { words[0] == "-p" || words[0] == "type" }
+
+    /// Whether the rule accepts new connections from interfaces and addresses that it does not name.
+    var acceptsUnnamedSources: Bool {
+      guard words.contains("accept"), !isPolicy else { return false }
+      return words.contains("!=")
+        || Set(words).isDisjoint(with: ["ct", "iif", "iifname", "saddr"])
+    }
   }
 
   /// The table of iptables, in which libvirt's iptables backend puts its rules first.
@@ -44,19 +53,24 @@ package struct Firewall: Hashable, Sendable {
   package init(listing: String) {
     var table = Self.iptablesTable
     var chain: (path: Path?, isBase: Bool) = (nil, false)
-    for line in listing.lowercased().split(separator: "\n") {
-      let words = line.split { " \t\",;".contains($0) }
+    var isNativeChain = false
+    for line in listing.split(separator: "\n") {
+      let words = line.lowercased().split { " \t\",;".contains($0) }
       if line == "}" { table = Self.iptablesTable }
       guard let first = words.first, first != "}" else { continue }
       if first == "table", words.count > 2 { table = "\(words[1]) \(words[2])" }
       if ["chain", "-a", "-p"].contains(first), words.count > 1 {
+        // iptables names its base chains in capitals. Its rules do not override another base chain.
+        isNativeChain = first == "chain" && line.contains(words[1])
         let path = Path.allCases.first { words[1].contains($0.rawValue) }
         chain = (path, first != "chain" && path?.rawValue[...] == words[1])
       } else if first == "type", words.count > 3, words[2] == "hook" {
         chain = (Path(rawValue: String(words[3])), words[1] == "filter")
       }
       guard table.hasPrefix("ip ") || table.hasPrefix("inet ") else { continue }
-      rules.append(Rule(table: table, words: words, path: chain.path, isInBaseChain: chain.isBase))
+      let isApart = table == Self.iptablesTable && isNativeChain && chain.isBase
+      let owner = isApart ? "\(table) (a chain of its own)" : table
+      rules.append(Rule(table: owner, words: words, path: chain.path, isInBaseChain: chain.isBase))
     }
   }
 
@@ -98,8 +112,10 @@ package struct Firewall: Hashable, Sendable {
       guard drops || own.contains(where: { $0.words.contains { stops.contains($0) } }) else {
         return nil
       }
-      let usesSets = rules.contains { $0.words.contains { $0.hasPrefix("@") } }
-      return Obstacle(table: table, isCertain: drops && own.isEmpty && !usesSets)
+      let mayAccept =
+        rules.contains { $0.words.contains { $0.hasPrefix("@") } }
+        || table != Self.iptablesTable && fixed.contains(where: \.acceptsUnnamedSources)
+      return Obstacle(table: table, isCertain: drops && own.isEmpty && !mayAccept)
     }
   }
 }

@@ -12,13 +12,21 @@ package struct PolicyRoute: Hashable, Sendable {
     func value(of key: Substring, in words: [Substring]) -> String? {
       words.drop { $0 != key }.dropFirst().first.map(String.init)
     }
-    // Only a rule for all packets is sure to select the main table. wg-quick has one before its own.
-    let earlier = lines.prefix { !$0.dropFirst().starts(with: ["from", "all", "lookup", "main"]) }
-    let tables = Set(earlier.compactMap { value(of: "lookup", in: $0) })
+    let rules = lines.filter { $0.first?.hasSuffix(":") == true }
+    // wg-quick, and the advised exemption, have the main table consulted before the VPN's.
+    func selectsMainTable(_ rule: [Substring], for address: IPv4Address) -> Bool {
+      var words = rule.dropFirst().trimmingPrefix(["from", "all"])
+      if words.first == "to", IPv4Network(words.dropFirst().first ?? "")?.contains(address) == true
+      {
+        words = words.dropFirst(2)
+      }
+      return words.starts(with: ["lookup", "main"])
+    }
     return lines.compactMap { words in
       guard let address = words.first.flatMap({ IPv4Address($0) }),
         let interface = value(of: "dev", in: words), let table = value(of: "table", in: words),
-        tables.contains(table)
+        rules.prefix(while: { !selectsMainTable($0, for: address) })
+          .contains(where: { value(of: "lookup", in: $0) == table })
       else { return nil }
       return PolicyRoute(address: address, interface: interface, table: table)
     }

@@ -154,9 +154,21 @@ run_yum() {
     ((SECONDS < deadline)) || break
     sleep 5
   done
+  hide_download_urls
   cat "$yum_log" >&2
   tail_of "$yum_log" 600
   return $status
+}
+
+# yum 3 records each download's URL, with any password, in its database and in an attribute of the
+# cached file (urlgrabber's grabber.py). dnf logs it. Every account could read these.
+hide_download_urls() {
+  local file private=()
+  for file in /var/lib/yum/yumdb /var/cache/yum/*/*/dcosforge-* \
+    /var/log/dnf.librepo.log; do
+    [[ ! -e $file ]] || private+=("$file")
+  done
+  ((${#private[@]} == 0)) || chmod go= -- "${private[@]}"
 }
 
 # fix_packages: installs all missing packages in one transaction; retries if mirrors fail.

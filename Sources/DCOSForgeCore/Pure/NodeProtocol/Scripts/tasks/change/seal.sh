@@ -34,9 +34,11 @@ look_at_dcos
 erase /etc/ssh/ssh_host_* /var/lib/cloud/{data,handlers,instance,instances,sem} "$state_folder/log"
 # A layer can outlive its cluster, so URLs with a password or token go, as does yum's log above.
 # prepare.sh writes them again on each VM. Until then, Docker cannot start without the proxy's file.
-for file in /etc/dcosforge-proxy.env /etc/yum.repos.d/dcosforge-*.repo; do
+for file in /etc/dcosforge-proxy.env /etc/yum.repos.d/dcosforge-*.repo \
+  /var/lib/yum/yumdb/*/*/origin_url /var/log/dnf.librepo.log; do
   ! grep -qs '[@?]' "$file" || erase "$file"
 done
+erase /var/cache/yum/*/*/dcosforge-*
 forget_network
 # Stop the service, or it would write the random seed again at shutdown.
 systemctl stop systemd-random-seed.service >&2
