@@ -269,7 +269,12 @@ stage_lost-state() {
   printed '^Nothing to adopt'
   expect 0 "the lost key is still listed" dcosforge keys
   printed 'other state directory'
+  ssh -F none -i "$state.lost/id_ed25519" -o IdentitiesOnly=yes -o BatchMode=yes \
+    -o UserKnownHostsFile="$state/known_hosts" root@10.1.1.49 'touch /run/lost; sleep 600' &
+  local session=$!
+  expect 0 "the lost key has a session" until_true 60 on lxzk01 test -e /run/lost
   expect 0 "a rotation revokes it" dcosforge keys rotate --yes
+  expect 0 "its session has ended" until_true 30 test ! -e "/proc/$session/cwd"
   expect 255 "the lost key opens no node" ssh -F none -i "$state.lost/id_ed25519" \
     -o IdentitiesOnly=yes -o BatchMode=yes -o UserKnownHostsFile="$state/known_hosts" \
     root@10.1.1.49 true

@@ -1,4 +1,5 @@
 package import ForgeModel
+import FoundationEssentials
 
 /// The lines of a VM's `authorized_keys`, with the records of those that dcosforge added.
 package struct KeysReport: Codable, Hashable, Sendable {
@@ -41,9 +42,15 @@ extension NodeScript {
   static func setKeys(_ account: String, _ edit: KeyEdit?) -> NodeScript {
     func text(_ lines: [String]) -> Value { .text(lines.map { $0 + "\n" }.joined()) }
     let edit = edit ?? KeyEdit(own: "")
+    let revoked = edit.remove.filter { key in
+      key != edit.own && !edit.append.contains { $0.contains(key) }
+    }
+    let fingerprints = revoked.compactMap { Data(base64Encoded: $0) }
+      .map { HostKey.fingerprint(ofBlob: Array($0)) }
     return NodeScript(
       [
-        ("account", .text(account)), ("own", .text(edit.own)), ("remove", .list(edit.remove)),
+        ("fingerprints", .list(fingerprints)), ("account", .text(account)),
+        ("own", .text(edit.own)), ("remove", .list(edit.remove)),
         ("append", text(edit.append)), ("during", text(edit.during)), ("after", text(edit.after)),
       ], files: [PackageResources.settings_sh, PackageResources.set_keys_sh])
   }
