@@ -78,4 +78,8 @@ import Testing
     }
     #expect(refused > 5000)
   }
+
+  @Test func publicKeyGivenAsAnIdentityIsNamedAsSuch() {
+    expectError(.configuration, "is a public key") { _ = try KeyPair.identity(at: "/id.pub") }
+  }
 }

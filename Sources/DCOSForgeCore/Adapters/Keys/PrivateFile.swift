@@ -217,6 +217,11 @@ extension FileDescriptor {
 extension KeyPair {
   /// Reads a private key that the operator has specified for logging in to nodes.
   package static func identity(at path: String) throws(ForgeError) -> KeyPair {
+    guard !path.hasSuffix(".pub") else {
+      throw ForgeError(
+        .configuration, "is a public key", on: path,
+        next: [.external(.changeArguments, "name the private key, which has no .pub")])
+    }
     guard let bytes = try PrivateFile.read(path, followsLinks: true) else {
       throw ForgeError(.configuration, "private key not found", on: path)
     }

@@ -68,9 +68,10 @@ package enum SSHErrors {
     unreachable(
       endpoint.node, "login as \(endpoint.user) at \(endpoint.place) was refused",
       observed: "key \(fingerprint)",
-      fix: "cloud-init may not have installed the key yet, and an existing machine needs "
-        + "\(dcosforge: "adopt --identity FILE") first; otherwise check ssh.user and the node's "
-        + "authorized_keys", code: .loginRefused)
+      fix:
+        "another operator may have revoked the key, or cloud-init may not have installed it yet; "
+        + "an existing machine needs \(dcosforge: "adopt --identity FILE") first; otherwise check "
+        + "ssh.user and the node's authorized_keys", code: .loginRefused)
   }
 
   static func throttled(_ endpoint: NodeEndpoint, notice: String, orItsJumpHost: Bool = false)

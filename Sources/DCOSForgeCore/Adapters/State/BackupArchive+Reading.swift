@@ -34,7 +34,9 @@ extension BackupArchive {
     var found: BackupArchive?
     for candidate in candidates.sorted() {
       guard let size = Self.size(ofFile: candidate) else {
-        throw ForgeError(.configuration, "not found, or not a regular file", on: candidate)
+        throw ForgeError(
+          .configuration, "not found, or not a regular file", on: candidate,
+          next: [.run("backup list", to: "see the directory of the saved backups")])
       }
       let inspected: BackupArchive?
       do throws(ForgeError) {

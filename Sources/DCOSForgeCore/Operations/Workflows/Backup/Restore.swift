@@ -52,7 +52,7 @@ package struct Restore: Sendable {
         changes.map { $0.isEmpty ? ["no app, pod or job definition differs"] : $0 }
         ?? ["Marathon and Metronome do not respond, so their changes cannot be listed"]
       lines.append(
-        "the backup's apps and jobs will start on \(spec.name), even if they also run elsewhere")
+        "the backup's apps and jobs will start on \(spec.name); on a copy, they then run twice")
     }
     if restoration.stores.contains(.mesos), let saved = backup.settings {
       lines +=

@@ -397,6 +397,7 @@ package struct Adopt: Sendable {
     error.next = [.external(.fixNode, check), .wipe("\(machine.node.name)")]
     if let key = identityKey?.fingerprint, machine.metadata.revokedKeys.contains(key) {
       error.observed = "the --identity key has been revoked"
+      error.disposition = .final
       error.next = [.edit("ask an operator to list it in ssh.authorized_keys and to run up")]
     } else if hasIdentity {
       error.next[1] = .edit("ask an operator to list it in ssh.authorized_keys and to run up")

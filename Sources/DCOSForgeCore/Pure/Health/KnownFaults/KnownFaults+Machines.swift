@@ -167,8 +167,10 @@ extension KnownFaults {
       source: "ssh_config(5): StrictHostKeyChecking"),
     KnownFault(
       "login-refused", "the node rejects the cluster's SSH key",
-      cause: "cloud-init has not installed the key, or authorized_keys was changed on the node",
-      fix: "restore the cluster's public key from the console", command: .dcosforge("console NODE"),
+      cause: "another operator has revoked the key, cloud-init has not installed it, or "
+        + "authorized_keys was changed on the node",
+      fix: "`dcosforge plan` says whether the key is revoked; if not, restore it from the console",
+      command: .dcosforge("console NODE"),
       source: "cloud-init: ssh_authorized_keys"),
     KnownFault(
       "first-login-failed", "the VM has never accepted a login",

@@ -6,7 +6,51 @@ import ForgePorts
 import ForgeSupport
 
 /// The invariants that every simulated run must keep, whatever faults occur. The first violation
-/// ends the simulation. `docs/testing.md` lists each one and the event at which it is checked.
+/// ends the simulation.
+///
+/// - `gate`: no agent is installed before this run has verified the quorum on the current masters;
+///   when the gate opens, all masters have served under one leader within the last five seconds.
+/// - `unchecked`: a node that runs `dcos_install.sh` is given the SHA-256 of the script currently
+///   served.
+/// - `mark`: only resources and nodes that this cluster owns are changed.
+/// - `foreign`: unmanaged domains, networks, pools and volumes stay unchanged.
+/// - `once`: each generation of a node is defined once and boots from one disk; the installer runs
+///   again only after a failure or reboot.
+/// - `layer`: no disk is backed by a VM's own disk or an unsealed layer; a backing disk in use is
+///   never deleted or booted.
+/// - `quorum`: dcosforge never takes a verified ensemble below its majority, unless all masters are
+///   removed, or stopped after the agents, or another master lost its power in the last five
+///   seconds; no disk is deleted under a running VM, and no pool under a defined one.
+/// - `loss`: a disk is erased only by the run that wipes its node or destroys the cluster; a run
+///   erases a disk, detaches a device, marks an agent gone or stops a used VM only if it has listed
+///   that loss; no blank volume replaces a missing one, and none is erased that another domain
+///   uses.
+/// - `twin`: no two running VMs have the same node, MAC or address.
+/// - `rollback`: no VM boots from a backing file or an outdated copy of its disk.
+/// - `replica`: no disk is erased with the last replica of ZooKeeper or of Mesos's log, unless all
+///   masters are to go.
+/// - `disks`: data disks are mounted before a node gets Docker or DC/OS.
+/// - `lock`: changes happen only under the lease, and a finished run releases it.
+/// - `secret`: no private key appears in an event, a file sent to a node, or a volume other than a
+///   seed image.
+/// - `limits`: steps stay within the `parallel` limits and their timeouts.
+/// - `idle`: a run with nothing to do changes nothing; a wipe changes only its nodes and prepared
+///   layers.
+/// - `truth`: exit code 0 means that every VM runs, every master serves and every agent is
+///   registered.
+/// - `trial`: no trial app is created while a restore is pending, none remains, and no user's app
+///   is deleted.
+/// - `prompt`: no prompt is sent before what it starts can succeed, to a shared Exhibitor backend,
+///   or to a master without data while one with data is down; Mesos-DNS is not restarted while an
+///   agent runs from before the run.
+/// - `convergence`: once faults stop, one `up --yes` ends healthy within a bounded virtual time.
+/// - `upgrade`: masters are upgraded one at a time while the others serve, then agents; no node
+///   gets an older version than a master has led with; installed versions stay served; lost tasks
+///   are reported; success leaves one version, one configuration and no drained agent.
+/// - `reimage`: with `--keep-data-disks`, an agent returns with its data disks and its checkpoint,
+///   and is never marked gone.
+/// - `spread`: with three or more hypervisors, none holds a majority of the masters.
+/// - `nothing left`: `destroy` leaves no resource of the cluster.
 package final class Invariants: Sendable {
   /// The purpose of a run, which determines what it may change.
   package enum Act: Hashable, Sendable {
