@@ -215,15 +215,15 @@ scripts: [{file: site.sh, when: after_install, roles: [bootstrap]}]
 END
   # shellcheck disable=SC2016 # the node's shell expands it
   echo 'echo "$DCOSFORGE_NODE $https_proxy" | tee -a /root/site; test -e /root/ok' >"$work/site.sh"
-  expect 6 "a script that fails is its node's failure" dcosforge up "${with[@]}"
+  expect 6 "a script that fails is its node's failure" dcosforge up --yes "${with[@]}"
   printed 'lxcm02 http://.*redacted'
   expect 0 "its cause is removed" on lxcm02 touch /root/ok
-  expect 0 "up runs it again" dcosforge up "${with[@]}"
+  expect 0 "up runs it again" dcosforge up --yes "${with[@]}"
   expect 0 "and then no more" dcosforge plan "${with[@]}"
   expect 0 "Docker has the proxy" on lxcm02 docker info
   printed 'HTTPS Proxy: .*10.1.1.1:3128'
   site_on_a_new_agent
-  expect 0 "up removes them" dcosforge up
+  expect 0 "up removes them" dcosforge up --yes
   expect 0 "Mesos's certificates too" on lxb001 find /var/lib/dcos/pki/tls/certs -mindepth 1
   not_printed 'certs/'
 }
@@ -249,7 +249,7 @@ command -v unzip || { yum -y install unzip && command -v unzip >/root/by-script;
 mkdir -p /var/lib/dcos/site
 echo SITE_SETTING=yes >>/var/lib/dcos/mesos-slave-common
 END
-  expect 0 "certificates come to the running cluster" dcosforge up "${with[@]}"
+  expect 0 "certificates come to the running cluster" dcosforge up --yes "${with[@]}"
   expect 0 "Mesos on a master trusts them" mesos_trusts lxzk01
   expect 0 "a script prepares a new agent" dcosforge wipe lxb001 --rejoin --yes "${with[@]}"
   expect 0 "its yum installed a package" on lxb001 test -s /root/by-script
