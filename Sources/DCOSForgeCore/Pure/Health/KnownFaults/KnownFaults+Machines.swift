@@ -169,7 +169,7 @@ extension KnownFaults {
       "login-refused", "the node rejects the cluster's SSH key",
       cause: "another operator has revoked the key, cloud-init has not installed it, or "
         + "authorized_keys was changed on the node",
-      fix: "`dcosforge plan` says whether the key is revoked; if not, restore it from the console",
+      fix: "\(dcosforge: "plan") says if the key is revoked; if not, restore it from the console",
       command: .dcosforge("console NODE"),
       source: "cloud-init: ssh_authorized_keys"),
     KnownFault(
