@@ -13,6 +13,7 @@ import Testing
 struct Release: CustomStringConvertible, Sendable {
   static let all = [
     "96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516", "a1ae0ba", "2680083",
+    "dffeda7",
   ]
   .map(Release.init)
   /// The releases that support data disks, `backup` and `import`.
