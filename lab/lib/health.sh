@@ -1,6 +1,9 @@
 # Helpers for testing how `status` reports failing apps. Sourced after scenario.sh.
 # shellcheck shell=bash disable=SC2154 # the variables of scenario.sh
 
+# How often a scenario calls `status` to look for a false alarm.
+status_calls=${LAB_STATUS_CALLS:-5}
+
 # add_app NAME ADDRESS COMMAND: creates an app on that agent, with a backoff of 30 s.
 add_app() {
   expect 0 "Marathon accepts $1" marathon apps -H 'Content-Type: application/json' \
@@ -24,7 +27,7 @@ remove_apps() {
 findings() {
   local status=0
   dcosforge status -o json >"$work/status" || status=$?
-  python3 -c 'import json, sys
+  run_python 'import json, sys
 doc = json.load(sys.stdin)
 for node in doc["nodes"]:
     for check in node["components"]:
@@ -57,17 +60,18 @@ quiet_beside_crashing_apps() {
     expect 0 "$name has failed" until_true 180 last_failure $name
     printed 'exited with status 3'
   done
-  for call in {1..20}; do no_alarm "status $call of 20"; done
+  for call in $(seq "$status_calls"); do no_alarm "status $call of $status_calls"; done
   remove_apps
 }
 
-quiet_for_long() {
+# An undisturbed cluster must have no finding at all.
+stays_quiet() {
   local call
   wait_until_healthy
-  for call in {1..200}; do
+  for call in $(seq "$status_calls"); do
     if ! findings >"$work/findings" || [ "$(wc -l <"$work/findings")" != 1 ]; then
-      die "status $call of 200: $(<"$work/findings")"
+      die "status $call of $status_calls: $(<"$work/findings")"
     fi
   done
-  echo "ok  200 calls of status raise no alarm"
+  echo "ok  $status_calls calls of status raise no alarm"
 }

@@ -73,6 +73,16 @@ wait_until_healthy() {
   expect 0 "the cluster is healthy" dcosforge wait --for healthy --timeout 15m "${patience[@]}"
 }
 
+boot_id() { on "$1" cat /proc/sys/kernel/random/boot_id 2>/dev/null; }
+
+# has_rebooted NODE OLD-BOOT-ID: whether the node answers with another boot ID.
+has_rebooted() {
+  local now
+  now=$(boot_id "$1") && [ "$now" != "$2" ]
+}
+
+reboot_node() { on "$1" systemctl --no-block reboot >/dev/null 2>&1 || true; }
+
 is_shut_off() { [ "$(virsh -q domstate "dcos-lab-$1")" = 'shut off' ]; }
 has_own_kernel() { on "$1" 'systemd-detect-virt --container | grep -x none' >/dev/null 2>&1; }
 
@@ -94,7 +104,7 @@ emulate() {
 
 # finished STEP: prints the nodes that finished the step, in order, from the last run's -o json.
 finished() {
-  grep '^{' "$work/out" | python3 -c 'import json, sys
+  grep '^{' "$work/out" | run_python 'import json, sys
 events = map(json.loads, sys.stdin)
 print(*(e["node"] for e in events
     if e["event"] == "step-finished" and e["step"] == sys.argv[1]))' "$1"
@@ -118,6 +128,7 @@ diagnosed() {
       json "['      fix: ', doc['fault']['fix']]" <"$work/diagnosis"
       return
     fi
+    sleep 3
   done
   echo "FAIL  wanted $1 $2 exit $3 within $limit s, last seen $seen exit $status after $took s" >&2
   dcosforge status "${patience[@]}" >&2 || true

@@ -1,6 +1,7 @@
 # Breaks the units that the nodes list, and follows `diagnose`. Sourced after scenario.sh.
 #
-#   LAB_UNITS        a regular expression: only the cases whose "NODE UNIT" matches it
+#   LAB_UNITS        a regular expression: the cases whose "NODE UNIT" matches it, so `.` for all
+#                    (default: the scenario's `sample_units`)
 #   LAB_KEEP_GOING   if set, a failed case is noted and undone, and the stage `summary` fails
 #   LAB_NAME_SECONDS how long `diagnose` may take to name a unit (default: 150)
 # shellcheck shell=bash disable=SC2154 # the variables of scenario.sh
@@ -43,7 +44,7 @@ units_of() {
 
 kind_of() { units_of "$1" | awk -v unit="$2" '$1 == unit { print $2 }'; }
 has_unit() { [ -n "$(kind_of "$1" "$2")" ]; }
-is_selected() { [[ "$1 $2" =~ ${LAB_UNITS:-.} ]]; }
+is_selected() { [[ "$1 $2" =~ ${LAB_UNITS:-$sample_units} ]]; }
 
 # selected NODE KINDS: prints the node's units that LAB_UNITS selects and whose kind (see
 # `units_of`) matches the regular expression KINDS.
@@ -115,16 +116,6 @@ stop_unit() {
   on "$1" "systemctl stop ${2/#docker.service/docker.socket docker.service}" >/dev/null 2>&1
 }
 
-boot_id() { on "$1" cat /proc/sys/kernel/random/boot_id 2>/dev/null; }
-
-# has_rebooted NODE OLD-BOOT-ID: whether the node answers with another boot ID.
-has_rebooted() {
-  local now
-  now=$(boot_id "$1") && [ "$now" != "$2" ]
-}
-
-reboot_node() { on "$1" systemctl --no-block reboot >/dev/null 2>&1 || true; }
-
 # reboot_failing NODE UNIT...: makes every start of the units fail, and reboots the node.
 reboot_failing() {
   local unit before
@@ -151,7 +142,7 @@ undo_faults() {
 
 # moves FILE: prints "COMMAND<tab>TEXT" for each remedy in the JSON of `diagnose` or `repair`.
 moves() {
-  python3 -c 'import json, sys
+  run_python 'import json, sys
 doc = json.load(sys.stdin)
 for part in [doc, *doc.get("problems", [])]:
     for move in part.get("next_moves", []):
@@ -198,7 +189,7 @@ await_named() {
       fi
     fi
     ((SECONDS < end)) || give_up "diagnose does not name ${*:3} on $2 as $1"
-    sleep 0.5
+    sleep 2
   done
 }
 

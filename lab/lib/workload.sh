@@ -14,9 +14,13 @@ spare=10.1.1.$((13 + ${#agents[@]}))
 
 http() { curl -sS --fail --connect-timeout 3 -m 20 "$@"; }
 
+# run_python PROGRAM [ARGUMENT...]: polls start it often, so it skips site packages and any version
+# manager's wrapper.
+run_python() { /usr/bin/python3 -IS -c "$@"; }
+
 # json EXPRESSION: evaluates the Python expression, in which `doc` is the JSON on standard input,
 # and prints the items of the result on one line.
-json() { python3 -c "import json, sys; doc = json.load(sys.stdin); print(*($1))"; }
+json() { run_python "import json, sys; doc = json.load(sys.stdin); print(*($1))"; }
 
 # node_name ADDRESS: prints the name that lab/dcosforge.yaml gives the node at that address.
 node_name() {

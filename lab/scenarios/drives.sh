@@ -1,6 +1,8 @@
-# Pools are lost or full; dcosforge's advice recovers the cluster with all surviving data.
+# Pools are lost or full, and the host sleeps; dcosforge recovers with all surviving data.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
+# shellcheck source=lab/lib/health.sh
+source "$LAB_SOURCE/lib/health.sh"
 scenario size=tiny version=2.2.1 start=empty emulated=lxzk01,lxb001
 
 agent=lxb001 address=10.1.1.13
@@ -106,4 +108,54 @@ stage_checkpoint() {
   on $agent 'rm /dcos/volume0/*'
   expect 0 "once it is empty, a restart" dcosforge restart $agent --yes
   expect 0 "offers it" offers_disk
+}
+
+# sleep_for SECONDS NODE...: pauses emulated VMs, which stops their clocks as a host's suspend does.
+sleep_for() {
+  local node
+  for node in "${@:2}"; do virsh -q suspend "dcos-lab-$node"; done
+  sleep "$1"
+  for node in "${@:2}"; do virsh -q resume "dcos-lab-$node"; done
+}
+
+# Whether the time that the app's task last wrote is less than 20 s behind this machine's.
+app_is_on_time() {
+  local seen
+  seen=$(on $agent cat /run/app-time | awk '{ print $NF }') && ((EPOCHSECONDS - seen < 20))
+}
+
+says() { [[ $(findings) =~ $1 ]]; }
+
+# The host sleeps, first without the time server and then with it. This needs all nodes emulated,
+# as the stage `full` has left them.
+stage_sleep() {
+  emulate lxcm02 lxzk01 $agent
+  add_app clock $address 'while date +%s >/run/app-time; do sleep 2; done'
+  expect 0 "the app knows the time" until_true 240 app_is_on_time
+  sleep_for 70 lxzk01 $agent
+  expect 0 "chronyd notices" until_true 300 says "$agent clock fail: [^ ]+ behind its time source"
+  expect 0 "repair steps the clocks" dcosforge repair --auto
+  expect 0 "the app knows the time again" until_true 120 app_is_on_time
+
+  sleep_for 70 lxcm02 lxzk01 $agent
+  wait_until_healthy
+  expect 1 "the app is behind" app_is_on_time
+  # Retry until `status` passes: after a pause, the kernel's estimate of its clock's error can
+  # exceed DC/OS's limit until chronyd's next poll.
+  expect 0 "without an outside source, status warns" until_true 300 findings
+  printed 'clock warn: the nodes agree, but are .* behind this machine'
+  workstation_clock no
+  expect 0 "repair does not trust an unsynchronized workstation" dcosforge repair --auto
+  expect 1 "no clock has changed" app_is_on_time
+  workstation_clock yes
+  expect 0 "it trusts a synchronized one" dcosforge repair --auto
+  expect 0 "the app knows the time again" until_true 120 app_is_on_time
+  status_says 0 "the warning is gone"
+  not_printed ' clock '
+}
+
+# workstation_clock yes|no: fakes timedatectl's NTP status; the host's own setting is unchanged.
+workstation_clock() {
+  printf '#!/bin/sh\necho %s\n' "$1" | install -D /dev/stdin "$work/bin/timedatectl"
+  PATH=$work/bin:$PATH
 }

@@ -1,11 +1,16 @@
 # Host and network faults are each reported as one cause, and the advice restores the workload.
+#
+# A few cases of the scenario `units` follow, because that one has a newer DC/OS.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 # shellcheck source=lab/lib/health.sh
 source "$LAB_SOURCE/lib/health.sh"
+# shellcheck source=lab/lib/units.sh
+source "$LAB_SOURCE/lib/units.sh"
 scenario size=tiny version=1.11.13 start=healthy
 
-network=dcosforge-lab agent=lxb001
+network=dcosforge-lab
+sample_units="$agent dcos-net.service|$master dcos-oauth"
 
 bridge() { virsh net-info $network | awk '/^Bridge/ { print $2 }'; }
 agent_answers() { http -m 3 -o /dev/null "http://${agents[0]}:5051/version"; }
@@ -83,53 +88,11 @@ stage_libvirtd() {
   expect 1 "libvirtd has restarted" test -e /run/libvirt/restart
 }
 
-stage_quiet() { quiet_for_long; }
+stage_quiet() { stays_quiet; }
 
-# sleep_for SECONDS NODE...: pauses emulated VMs, which stops their clocks as a host's suspend does.
-sleep_for() {
-  local node
-  for node in "${@:2}"; do virsh -q suspend "dcos-lab-$node"; done
-  sleep "$1"
-  for node in "${@:2}"; do virsh -q resume "dcos-lab-$node"; done
-}
-
-# Whether the time that the app's task last wrote is less than 20 s behind this machine's.
-app_is_on_time() {
-  local seen
-  seen=$(on $agent cat /run/app-time | awk '{ print $NF }') && ((EPOCHSECONDS - seen < 20))
-}
-
-says() { [[ $(findings) =~ $1 ]]; }
-
-stage_sleep() {
-  emulate lxzk01 $agent
-  add_app clock "${agents[0]}" 'while date +%s >/run/app-time; do sleep 2; done'
-  expect 0 "the app knows the time" until_true 240 app_is_on_time
-  sleep_for 70 lxzk01 $agent
-  expect 0 "chronyd notices" until_true 300 says "$agent clock fail: [^ ]+ behind its time source"
-  expect 0 "repair steps the clocks" dcosforge repair --auto
-  expect 0 "the app knows the time again" until_true 120 app_is_on_time
-
-  emulate lxcm02
-  sleep_for 70 lxcm02 lxzk01 $agent
-  wait_until_healthy
-  expect 1 "the app is behind" app_is_on_time
-  # Retry until `status` passes: after a pause, the kernel's estimate of its clock's error can
-  # exceed DC/OS's limit until chronyd's next poll.
-  expect 0 "without an outside source, status warns" until_true 300 findings
-  printed 'clock warn: the nodes agree, but are .* behind this machine'
-  workstation_clock no
-  expect 0 "repair does not trust an unsynchronized workstation" dcosforge repair --auto
-  expect 1 "no clock has changed" app_is_on_time
-  workstation_clock yes
-  expect 0 "it trusts a synchronized one" dcosforge repair --auto
-  expect 0 "the app knows the time again" until_true 120 app_is_on_time
-  status_says 0 "the warning is gone"
-  not_printed ' clock '
-}
-
-# workstation_clock yes|no: fakes timedatectl's NTP status; the host's own setting is unchanged.
-workstation_clock() {
-  printf '#!/bin/sh\necho %s\n' "$1" | install -D /dev/stdin "$work/bin/timedatectl"
-  PATH=$work/bin:$PATH
+stage_units() {
+  each_unit failing daemon
+  each_needed_unit_stopped
+  normal_boots
+  no_case_failed
 }
