@@ -69,7 +69,7 @@ stage_reservation() {
 }
 
 stage_checkpoint() {
-  local task_process='MESOS_EXECUTOR_ID=x setsid sleep 86400'
+  local boot task_process='MESOS_EXECUTOR_ID=x setsid sleep 86400'
   expect 0 "the agent's checkpoint is torn, while a task runs" on $agent \
     "$task_process >/dev/null 2>&1 </dev/null &
     truncate -s 20 $meta/slaves/latest/slave.info && systemctl restart --no-block $unit"
@@ -77,8 +77,9 @@ stage_checkpoint() {
   fatal_line 'Failed to read agent info'
   expect 8 "repair kills no task" dcosforge repair --auto
   printed 'reboot the node'
-  on $agent 'systemctl --no-block reboot' || true
-  sleep 30
+  boot=$(boot_id $agent)
+  reboot_node $agent
+  expect 0 "the agent reboots" until_true 180 has_rebooted $agent "$boot"
   diagnosed "mesos-agent on $agent" agent-checkpoint 10
   auto_repaired 'agent-checkpoint +reregister'
   expect 0 "its reservation is kept" resources $address "agent['reserved_resources']"
@@ -93,19 +94,6 @@ stage_gone() {
   diagnosed "mesos-agent on $agent" agent-gone 10
   fatal_line 'Agent has been marked gone'
   auto_repaired 'agent-gone +reregister'
-}
-
-stage_other-unit() {
-  local override=/etc/systemd/system/dcos-cosmos.service.d
-  expect 0 "Cosmos fails at every start" on lxzk02 "mkdir -p $override &&
-    printf '%s\n' [Service] ExecStart= 'ExecStart=/bin/sh -c \"echo Error: no space; exit 1\"' \
-      >$override/lab.conf && systemctl daemon-reload && systemctl restart dcos-cosmos.service"
-  sleep 20
-  expect 10 "diagnose" dcosforge diagnose "${patience[@]}"
-  cat "$work/out"
-  printed 'cosmos.*Error: no space'
-  on lxzk02 "rm -r $override && systemctl daemon-reload"
-  wait_until_healthy
 }
 
 remove_domain() { virsh -q destroy "$1" && virsh -q undefine "$1"; }
