@@ -1,7 +1,7 @@
 # `diagnose` names each injected fault, and its advice fixes it.
 #
 # Each must be named as the first cause, with its known fault and the exit code of `status`. A fault
-# that blocks SSH is undone by a timer that was started on the node beforehand.
+# that blocks SSH is undone by a job that was started on the node beforehand.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=small version=1.11.13 start=healthy
@@ -18,7 +18,7 @@ advises_action() {
 # advised: runs the command of the last diagnosis as it is printed.
 advised() {
   local command
-  # After the previous stage's restart, a hung service counts as starting for some minutes.
+  # For some minutes after its start, a hung service counts as starting.
   ! advises_waiting || expect 0 "diagnose stops waiting" until_true 330 advises_action
   command=$(json "[next(filter(None, (move.get('command') for move in doc['next_moves'])))]" \
     <"$work/diagnosis")
@@ -34,44 +34,15 @@ leader_moved() {
 
 after_stage() { wait_until_healthy; }
 
-# Without AccuracySec, a systemd timer can fire a minute late.
-timer='systemd-run --timer-property=AccuracySec=100ms --on-active'
-# later NODE SECONDS COMMAND: schedules the command with a timer on the node.
-later() { on "$1" "$timer=$2 bash -c $(printf %q "$3")"; }
-
-stage_two-zookeepers() {
-  on lxzk02 'systemctl stop dcos-exhibitor'
-  on lxzk03 'systemctl stop dcos-exhibitor'
-  diagnosed 'exhibitor on lxzk02' exhibitor-down 11
-  on lxzk02 'systemctl start dcos-exhibitor'
-  on lxzk03 'systemctl start dcos-exhibitor'
+# until_knock FAULT CURE: has the agent run the script FAULT in two seconds, and the script CURE
+# after the next `knock`.
+until_knock() {
+  local listen="python3 -c 'import socket; socket.create_server((\"\", 7007)).accept()'"
+  on "$agent" "systemd-run -q bash -c $(printf %q "sleep 2; $1; $listen; $2")"
 }
 
-# ZooKeeper's process is frozen, but the kernel still accepts connections for it.
-# shellcheck disable=SC2016 # the node's shell expands it
-stage_zookeeper-hangs() {
-  # Freeze a follower. A frozen leader causes an election, during which its listen backlog can fill
-  # up, and `diagnose` then reports exhibitor-down instead.
-  if [ "$(zookeeper_leader)" = lxzk02 ]; then
-    expect 0 "lxzk02 becomes a follower" on lxzk02 systemctl stop dcos-exhibitor
-    expect 0 "another master leads" until_true 300 has_zookeeper_leader
-    on lxzk02 systemctl start dcos-exhibitor
-    wait_until_healthy
-  fi
-  on lxzk02 'kill -STOP "$(cat /var/lib/dcos/exhibitor/zk.pid)"'
-  LAB_DIAGNOSE_SECONDS=75 diagnosed 'exhibitor on lxzk02' zookeeper-hangs 10
-  advised
-}
-
-stage_mesos-master() {
-  local address node
-  address=$(mesos_leader) node=$(node_name "$address")
-  on "$node" 'systemctl stop dcos-mesos-master'
-  expect 0 "leader.mesos names another master" until_true 120 leader_moved "$address"
-  expect 0 "status says degraded" until_true 300 exits 10 dcosforge status "${patience[@]}"
-  diagnosed "mesos-master on $node" mesos-master-down 10
-  advised
-}
+# knock ADDRESS: ends the fault of `until_knock`.
+knock() { expect 0 "the fault is undone" until_true 60 timeout 10 bash -c ": </dev/tcp/$1/7007"; }
 
 stage_firewall() {
   local rule='INPUT -s 10.1.1.49 -p tcp --dport 2888:3888 -j DROP'
@@ -119,12 +90,44 @@ stage_disk() {
   on "$agent" 'rm -f /var/filled /var/filled2'
 }
 
-# This comes before the stage `docker`: for 4 minutes after Docker's start, the advice for a hung
-# agent is to wait.
+stage_address-twice() {
+  on "$agent" 'ip address add 10.1.1.8/24 dev eth0'
+  diagnosed "address on $agent" address-twice 10
+  on "$agent" 'ip address del 10.1.1.8/24 dev eth0'
+}
+
+stage_sshd() {
+  until_knock 'systemctl stop ssh.socket ssh.service' 'systemctl start ssh'
+  diagnosed "ssh on $agent" sshd-stopped 10
+  knock "${agents[0]}"
+}
+
+stage_host-key() {
+  local key=/etc/ssh/ssh_host_ed25519_key
+  until_knock "mv $key $key.kept; ssh-keygen -q -t ed25519 -N '' -f $key; systemctl restart ssh" \
+    "mv -f $key.kept $key; systemctl restart ssh"
+  diagnosed "ssh on $agent" host-key-changed 10
+  knock "${agents[0]}"
+}
+
+# For 4 minutes after the start of a service or of one that it needs, the advice for a hang is to
+# wait. So this stage and the next come late, and before any that restarts ZooKeeper or Docker.
 stage_agent() {
   on "$agent" 'systemctl kill -s STOP dcos-mesos-slave'
   # Allow `diagnose` more time: an agent that is silent for 30 s may just be busy.
   LAB_DIAGNOSE_SECONDS=75 diagnosed "mesos-agent on $agent" agent-down 10
+  advised
+}
+
+# ZooKeeper's process is frozen, but the kernel still accepts connections for it.
+# shellcheck disable=SC2016 # the node's shell expands it
+stage_zookeeper-hangs() {
+  # Freeze a follower. A frozen leader causes an election, during which its listen backlog can fill
+  # up, and `diagnose` then reports exhibitor-down instead.
+  local follower=lxzk02
+  [ "$(zookeeper_leader)" != $follower ] || follower=lxzk03
+  on $follower 'kill -STOP "$(cat /var/lib/dcos/exhibitor/zk.pid)"'
+  LAB_DIAGNOSE_SECONDS=75 diagnosed "exhibitor on $follower" zookeeper-hangs 10
   advised
 }
 
@@ -134,23 +137,32 @@ stage_docker() {
   advised
 }
 
-stage_address-twice() {
-  on "$agent" 'ip address add 10.1.1.8/24 dev eth0'
-  diagnosed "address on $agent" address-twice 10
-  on "$agent" 'ip address del 10.1.1.8/24 dev eth0'
+stage_mesos-master() {
+  local address node
+  address=$(mesos_leader) node=$(node_name "$address")
+  on "$node" 'systemctl stop dcos-mesos-master'
+  expect 0 "leader.mesos names another master" until_true 120 leader_moved "$address"
+  expect 0 "status says degraded" until_true 300 exits 10 dcosforge status "${patience[@]}"
+  diagnosed "mesos-master on $node" mesos-master-down 10
+  advised
 }
 
-# The agent moves to another address for at least 90 s, because the hypervisor needs about a minute
-# to forget the old one.
+stage_two-zookeepers() {
+  on lxzk02 'systemctl stop dcos-exhibitor'
+  on lxzk03 'systemctl stop dcos-exhibitor'
+  diagnosed 'exhibitor on lxzk02' exhibitor-down 11
+  on lxzk02 'systemctl start dcos-exhibitor'
+  on lxzk03 'systemctl start dcos-exhibitor'
+}
+
+# The agent moves to another address. Its pings make the hypervisor learn that one, and the
+# hypervisor needs about a minute to forget the old one.
 stage_address() {
-  local address=${agents[0]}
-  on "$agent" "d=\$(ip -o -4 address show to $address | awk '{ print \$2 }')
-    $timer=2 bash -c \"ip address add 10.1.1.99/24 dev \$d; ip address del $address/24 dev \$d
-      for i in {1..90}; do ping -c 1 -W 1 10.1.1.49; sleep 1; done
-      ip address add $address/24 dev \$d; ip address del 10.1.1.99/24 dev \$d
-      ip route add default via 10.1.1.1\""
-  sleep 5
+  local old="${agents[0]}/24 dev eth0" new='10.1.1.99/24 dev eth0'
+  until_knock "ip address add $new; ip address del $old; { ping -q 10.1.1.49 & }" \
+    "ip address add $old; ip address del $new; ip route add default via 10.1.1.1"
   diagnosed "address on $agent" address-elsewhere 10
+  knock 10.1.1.99
 }
 
 stage_gone() {
@@ -160,20 +172,6 @@ stage_gone() {
   diagnosed "machine on $agent" machine-gone 10
   virsh -q define "$work/domain.xml"
   virsh -q start "dcos-lab-$agent"
-}
-
-stage_sshd() {
-  later "$agent" 45 'systemctl start ssh'
-  on "$agent" "$timer=1 systemctl stop ssh.socket ssh.service"
-  sleep 4
-  diagnosed "ssh on $agent" sshd-stopped 10
-}
-
-stage_host-key() {
-  later "$agent" 45 'cd /etc/ssh; mv -f kept ssh_host_ed25519_key; systemctl restart ssh'
-  on "$agent" 'cd /etc/ssh; cp -p ssh_host_ed25519_key kept; rm ssh_host_ed25519_key
-    ssh-keygen -q -t ed25519 -N "" -f ssh_host_ed25519_key </dev/null; systemctl restart ssh'
-  diagnosed "ssh on $agent" host-key-changed 10
 }
 
 # The remaining faults are in the kernel. They come last, since emulation slows every stage down.
