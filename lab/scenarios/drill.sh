@@ -41,7 +41,7 @@ write_copy_files() {
   sed -i "s/10\.1\.1\.8:/10.1.1.208:/; s/^peer=.*/peer=$copy_master/" "$copy"/genconf/*
   sed -e 's/^cluster: .*/cluster: dcos-copy/; s/^  genconf: .*/  genconf: genconf/' \
     -e "s/^  name: dcosforge-lab$/  name: $bridge/; s/^  mode: isolated$/  mode: bridge/" \
-    -e '/^nodes:/q' "$LAB_SOURCE/dcosforge.yaml" >"$copy/dcosforge.yaml"
+    -e '/^nodes:/q' "$DCOSFORGE_CONFIG" >"$copy/dcosforge.yaml"
   printf '  - {names: %s, role: %s, address: %s}\n' copy-bootstrap bootstrap 10.1.1.208 \
     copy-master master "$copy_master" copy-agent agent "$copy_agent" >>"$copy/dcosforge.yaml"
 }
@@ -53,18 +53,18 @@ in_copy() {
 }
 
 # counters -I|-D: inserts or deletes an iptables rule on each of the original's masters, which
-# counts the copy's packets.
+# counts the copy's packets. The table `raw` sees them before the packet filter drops them.
 counters() {
   local master
   for master in "${masters[@]}"; do
-    over_ssh "$master" "iptables -w $1 INPUT -s $copy_range -d $master -j ACCEPT" || return
+    over_ssh "$master" "iptables -w -t raw $1 PREROUTING -s $copy_range -d $master" || return
   done
 }
 
 packet_counts() {
   local master
   for master in "${masters[@]}"; do
-    over_ssh "$master" 'iptables -w -nvxL INPUT' </dev/null |
+    over_ssh "$master" 'iptables -w -t raw -nvxL PREROUTING' </dev/null |
       awk -v range="$copy_range" 'index($0, range) && !seen++ { print $1 }'
   done | xargs
 }
