@@ -1,9 +1,10 @@
 package import ForgeModel
+import ForgeSupport
 
 /// A part of a node, or of DC/OS on it, whose health is reported separately. The order is that of
 /// `status` and of DC/OS's troubleshooting guide. It implies no dependencies, which are in
 /// ``DCOSUnit``.
-package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
+package enum HealthComponent: String, DeclarationOrdered, Sendable {
   /// The libvirt domain that carries the node's metadata.
   case machine
   /// The node's IP address, which must agree in the cluster file, DHCP, the node itself and DC/OS.
@@ -39,13 +40,6 @@ package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   case taskLaunch = "task-launch"
   /// The bootstrap node's web server for the installation files.
   case installer
-
-  package static func < (one: HealthComponent, other: HealthComponent) -> Bool {
-    one.ordinal < other.ordinal
-  }
-
-  private static let order = allCases
-  private var ordinal: Int { Self.order.firstIndex(of: self) ?? 0 }
 
   package static func list(for role: NodeRole) -> [HealthComponent] {
     let node: [HealthComponent] = [.machine, .address, .ssh, .clock, .disk, .docker]

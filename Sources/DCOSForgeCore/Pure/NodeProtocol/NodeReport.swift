@@ -14,7 +14,9 @@ package struct NodeReport: Sendable {
   /// The number of JSON lines beyond which output counts as truncated. Large nodes print hundreds.
   static let objectLimit = 20_000
 
-  private let lines: [(record: String, json: Substring)]
+  /// The JSON of the records, by kind.
+  private var lines: [String: [Substring]] = [:]
+  private var lastKind: String?
 
   /// Parses a script's result, or throws a `step` error, which is retryable after a signal or
   /// truncated output. `action` names the task in that error, as in "reading facts".
@@ -25,7 +27,7 @@ package struct NodeReport: Sendable {
       throw Self.failure(result, of: action, on: node)
     }
     let report = Self(reading: result.standardOutput)
-    guard report.lines.last?.record == "end" else {
+    guard report.lastKind == "end" else {
       throw ForgeError(
         .step, "\(action) was interrupted", on: node, observed: Self.tail(result),
         next: [
@@ -38,39 +40,37 @@ package struct NodeReport: Sendable {
 
   /// Parses whatever records were printed, even if the script failed partway.
   package init(reading output: String) {
-    var lines: [(record: String, json: Substring)] = []
-    var rest = output.utf8[...]
+    var rest = output[...]
     var objects = 0
     while !rest.isEmpty, objects < Self.objectLimit {
-      let line = rest.prefix { $0 != UInt8(ascii: "\n") }
-      rest = rest[line.endIndex...].dropFirst()
-      guard line.first == UInt8(ascii: "{") else { continue }
+      let line: Substring
+      (line, rest) = rest.cut(at: "\n") ?? (rest, "")
+      guard line.utf8.first == UInt8(ascii: "{") else { continue }
       objects += 1
-      if let kind = Self.kind(of: line) { lines.append((kind, Substring(line))) }
+      guard let kind = Self.kind(of: line) else { continue }
+      lines[kind, default: []].append(line)
+      lastKind = kind
     }
-    self.lines = lines
   }
 
   /// Returns a line's kind, which scripts print first, without validating the rest of the line.
-  private static func kind(of json: Substring.UTF8View) -> String? {
-    if json.elementsEqual(end.utf8.dropLast()) { return "end" }
-    let start = #"{"record":""#.utf8
-    if json.starts(with: start), json.last == UInt8(ascii: "}") {
-      let kind = json.dropFirst(start.count).prefix { $0 != UInt8(ascii: "\"") }
-      if !kind.elementsEqual("end".utf8), !kind.contains(UInt8(ascii: "\\")) {
-        return String(Substring(kind))
-      }
+  private static func kind(of json: Substring) -> String? {
+    if json == #"{"record":"end"}"# { return "end" }
+    if let (key, value) = json.cut(at: ":"), key == #"{"record""#,
+      let (space, quoted) = value.cut(at: "\""), space.isEmpty,
+      let kind = quoted.cut(at: "\"")?.before, kind != "end", kind.cut(at: "\\") == nil,
+      json.utf8.last == UInt8(ascii: "}")
+    {
+      return String(kind)
     }
-    return try? ForeignJSON.decode(Header.self, from: Data(json)).record
+    return try? ForeignJSON.decode(Header.self, from: Data(json.utf8)).record
   }
 
   /// Returns the records of one kind in order, skipping any that cannot be decoded.
   package func records<Record: Decodable>(
     _ kind: String, as type: Record.Type = Record.self
   ) -> [Record] {
-    lines.lazy.filter { $0.record == kind }.compactMap { line in
-      try? ForeignJSON.decode(Record.self, from: Data(line.json.utf8))
-    }
+    lines[kind]?.compactMap { try? ForeignJSON.decode(Record.self, from: Data($0.utf8)) } ?? []
   }
 
   package func record<Record: Decodable>(

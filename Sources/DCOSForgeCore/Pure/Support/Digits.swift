@@ -7,7 +7,15 @@ extension BinaryInteger {
 }
 
 extension [UInt8] {
-  package var hexadecimal: String { map { $0.zeroPadded(to: 2, radix: 16) }.joined() }
+  package var hexadecimal: String {
+    let digits = Array("0123456789abcdef".utf8)
+    var text: [UInt8] = []
+    for byte in self {
+      text.append(digits[Int(byte >> 4)])
+      text.append(digits[Int(byte & 15)])
+    }
+    return String(decoding: text, as: UTF8.self)
+  }
 }
 
 extension Sequence<UInt8> {

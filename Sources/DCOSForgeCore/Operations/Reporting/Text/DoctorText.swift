@@ -52,13 +52,13 @@ package struct DoctorText: Sendable {
 
   /// The commands that fix the problems. A fix that needs a decision appears as a comment.
   package var script: [String] {
-    checks.filter { !$0.fix.isEmpty }.flatMap { check in
+    checks.filter { !$0.fix.isEmpty }.flatMap { check -> [String] in
       let text = "\(check.name) on \(check.subject): \(check.evidence)"
       let comments = [text] + (check.command == nil ? Self.fixes(of: check) : [])
-      return comments.flatMap { $0.split(whereSeparator: \.isNewline) }.map {
-        "# \(String($0).printable)"
-      }
-        + (check.command.map { [$0.description.printable] } ?? [])
+      let lines = comments.flatMap { $0.split(whereSeparator: \.isNewline) }
+        .map { "# \(String($0).printable)" }
+      guard let command = check.command else { return lines }
+      return lines + [command.description.printable]
     }
   }
 }

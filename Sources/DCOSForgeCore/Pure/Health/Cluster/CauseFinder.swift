@@ -3,15 +3,21 @@ import ForgeModel
 
 /// A search for the failures that cause the others. A DC/OS service is blocked only by what its
 /// unit needs (``DCOSUnit``), and by a fault of the machine or the network below it.
-struct CauseFinder {
+final class CauseFinder {
   private let nodes: [NodeHealth]
   private let masters: [NodeHealth]
   private let byName: [NodeName: NodeHealth]
   private let version: DCOSVersion
   /// The failure behind each service that no master provides.
   private var outages: [HealthComponent: HealthCause] = [:]
+  /// The nodes on which each check has failed.
+  private let failures: [HealthComponent: [NodeHealth]]
+  /// The blockers found so far, by whether the search passed stopped units. Most failures lead to
+  /// the same few.
+  private var blockers: [Bool: [Suspect: Suspect?]] = [:]
+  private lazy var causeOfZooKeeperOutage = causeOfOutage(.exhibitor)
 
-  private struct Suspect: Equatable {
+  private struct Suspect: Hashable {
     var cause: HealthCause
     var unit: String?
   }
@@ -25,7 +31,12 @@ struct CauseFinder {
     self.version = version
     masters = nodes.filter { $0.role == .master }
     byName = Dictionary(nodes.map { ($0.node, $0) }) { first, _ in first }
-    if !hasZooKeeperQuorum { outages[.exhibitor] = causeOfOutage(.exhibitor) }
+    failures = nodes.reduce(into: [:]) { failures, node in
+      for check in node.components where check.state == .fail {
+        failures[check.component, default: []].append(node)
+      }
+    }
+    if !hasZooKeeperQuorum { outages[.exhibitor] = causeOfZooKeeperOutage }
     if !masters.contains(where: \.leadsMesos) {
       outages[.mesosMaster] = outages[.exhibitor] ?? causeOfOutage(.mesosMaster)
     }
@@ -82,7 +93,6 @@ struct CauseFinder {
   /// Returns the first matching failure: on masters before agents, and of the main services before
   /// the other units and DC/OS's own checks, which tasks can do without.
   private func firstFailure(where counts: (NodeHealth, HealthComponent) -> Bool) -> HealthCause? {
-    let failing = nodes.filter { $0.state == .fail }
     let minor: [HealthComponent] = [.otherUnits, .nodeChecks]
     let main = HealthComponent.allCases.filter { !minor.contains($0) }
     let order: [(NodeRole, [HealthComponent])] = [
@@ -90,9 +100,8 @@ struct CauseFinder {
     ]
     for (tier, components) in order {
       for component in components {
-        let failed = failing.filter {
-          $0[component]?.state == .fail && $0.tier(of: component) == tier && counts($0, component)
-        }
+        guard let failing = failures[component] else { continue }
+        let failed = failing.filter { $0.tier(of: component) == tier && counts($0, component) }
         if let node = failed.min(by: { $0.rank(component) < $1.rank(component) }) {
           return HealthCause(node: node.node, component: component)
         }
@@ -138,7 +147,7 @@ struct CauseFinder {
   private func blockingUnit(in cause: HealthCause) -> String? {
     byName[cause.node]?.components.lazy.filter { $0.state == .fail }
       .map { HealthCause(node: cause.node, component: $0.component) }
-      .filter { $0 != cause }.map { root(of: suspect($0), passingStopped: true) }
+      .filter { $0 != cause }.map { self.root(of: self.suspect($0), passingStopped: true) }
       .first { $0.cause == cause }?.unit
   }
 
@@ -167,6 +176,13 @@ struct CauseFinder {
   }
 
   private func blocker(of suspect: Suspect, passingStopped: Bool) -> Suspect? {
+    if let known = blockers[passingStopped]?[suspect] { return known }
+    let found = findBlocker(of: suspect, passingStopped: passingStopped)
+    blockers[passingStopped, default: [:]].updateValue(found, forKey: suspect)
+    return found
+  }
+
+  private func findBlocker(of suspect: Suspect, passingStopped: Bool) -> Suspect? {
     guard let node = byName[suspect.cause.node] else { return nil }
     let component = suspect.cause.component
     let condition = suspect.unit.flatMap { node.units.conditions[$0] }
@@ -227,7 +243,7 @@ struct CauseFinder {
       let awaitsAll =
         service == .exhibitor && isStarting && node.role == .master && !hasPassed
         && version.masterStart == .allMasters
-      return (outages[service] ?? (awaitsAll ? causeOfOutage(service) : nil)).map(place)
+      return (outages[service] ?? (awaitsAll ? causeOfZooKeeperOutage : nil)).map(place)
     }
   }
 

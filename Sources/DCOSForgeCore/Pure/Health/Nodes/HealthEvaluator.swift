@@ -38,16 +38,18 @@ struct HealthEvaluator {
   private func unitStates(_ component: HealthComponent) -> [Observation] {
     guard component != .nodeChecks else { return [] }
     if let unknown = reading.unknownUnits { return [unknown] }
-    let wanted = reading.units.filter { !HealthProbe.hostUnits.contains($0.key) }
-    var names = component.units(for: node.role)
+    let own = component.units(for: node.role)
+    var names = own.filter { reading.units[$0] != nil && !HealthProbe.hostUnits.contains($0) }
     if component == .otherUnits {
+      let wanted = Set(reading.units.keys).subtracting(HealthProbe.hostUnits)
       guard !wanted.isEmpty else { return [.fail("no DC/OS units are enabled")] }
       let others = HealthComponent.allCases.flatMap { $0.units(for: node.role) }
-      names = Set(wanted.keys).subtracting(others + [NodeChecks.unit]).sorted()
+      names = Array(wanted.subtracting(others + [NodeChecks.unit]))
     }
-    let main = component.units(for: node.role).first
-    return names.filter { wanted[$0] != nil }.map { name in
-      units.observation(of: name).coded(name == main ? Self.outageCodes[component] : .unitDown)
+    let down = names.filter { units.conditions[$0] != nil }
+    guard !down.isEmpty else { return names.isEmpty ? [] : [.ok()] }
+    return (component == .otherUnits ? down.sorted() : down).map { name in
+      units.observation(of: name).coded(name == own.first ? Self.outageCodes[component] : .unitDown)
     }
   }
 

@@ -4,7 +4,7 @@ package import ForgeNodeProtocol
 import ForgeSupport
 
 /// The result of a health check, ordered from best to worst.
-package enum HealthState: String, Comparable, CaseIterable, Sendable {
+package enum HealthState: String, DeclarationOrdered, Sendable {
   case ok = "OK"
   /// A result that does not count, because `health.ignore` lists the check.
   case ignored = "IGNORED"
@@ -13,13 +13,6 @@ package enum HealthState: String, Comparable, CaseIterable, Sendable {
   /// The result of a check that could not be completed.
   case unknown = "UNKNOWN"
   case fail = "FAIL"
-
-  package static func < (one: HealthState, other: HealthState) -> Bool {
-    one.ordinal < other.ordinal
-  }
-
-  private static let order = allCases
-  private var ordinal: Int { Self.order.firstIndex(of: self) ?? 0 }
 
   package var isGood: Bool { self <= .warn }
 }
@@ -128,7 +121,8 @@ package struct NodeHealth: Hashable, Sendable {
   var hasUnreachableHypervisor: Bool { if case .unknown = machine { true } else { false } }
 
   package var state: HealthState {
-    components.lazy.map { $0.state == .ignored ? .ok : $0.state }.max() ?? .unknown
+    guard !components.isEmpty else { return .unknown }
+    return components.reduce(.ok) { $1.state == .ignored || $1.state < $0 ? $0 : $1.state }
   }
 
   package subscript(component: HealthComponent) -> ComponentHealth? {

@@ -1,4 +1,3 @@
-import Algorithms
 import ForgeModel
 
 /// The result of one health probe.
@@ -32,12 +31,17 @@ struct Observation {
   }
 
   static func worst(of observations: [Observation]) -> Observation {
-    let state = observations.map(\.state).max() ?? .unknown
-    let worst = observations.filter { $0.state == state }
-    let seen = worst.map(\.seen).uniqued().filter { !$0.isEmpty }
-    var merged = Observation(state, seen.joined(separator: "; "), worst.flatMap(\.codes))
-    merged.mount = worst.lazy.compactMap(\.mount).first
-    return merged.about(worst.flatMap(\.units))
+    var merged = Observation(observations.map(\.state).max() ?? .unknown, "")
+    var seen: [String] = []
+    var known: Set<String> = []
+    for one in observations where one.state == merged.state {
+      if !one.seen.isEmpty, known.insert(one.seen).inserted { seen.append(one.seen) }
+      if !one.codes.isEmpty { merged.codes += one.codes }
+      if !one.units.isEmpty { merged.units += one.units }
+      merged.mount = merged.mount ?? one.mount
+    }
+    merged.seen = seen.joined(separator: "; ")
+    return merged.about(merged.units)
   }
 
   func about(_ units: [String]) -> Observation {

@@ -1,3 +1,5 @@
+import ForgeSupport
+
 /// The ownership record in a domain's metadata. dcosforge never modifies a domain that lacks it.
 /// Networks (before libvirt 9.8), pools and volumes have no metadata. A network or pool belongs to
 /// the cluster if its UUID is the one derived from the cluster's name. A volume belongs to the
@@ -99,8 +101,9 @@ package enum MachinePart: String, CaseIterable, Sendable {
   case hostKey = "host-key"
 }
 
-/// The action required to apply a change in the cluster file to an existing node.
-package enum ChangeRequirement: String, CaseIterable, Comparable, Sendable {
+/// The action required to apply a change in the cluster file to an existing node, from the least
+/// destructive to the most destructive.
+package enum ChangeRequirement: String, DeclarationOrdered, Sendable {
   /// A step inside the running node, which then records the setting in the VM's metadata.
   case live
   case restart
@@ -110,13 +113,6 @@ package enum ChangeRequirement: String, CaseIterable, Comparable, Sendable {
   case reimage
   /// A new cluster.
   case scratch = "from scratch"
-
-  /// Orders the cases from the least destructive to the most destructive.
-  package static func < (one: ChangeRequirement, other: ChangeRequirement) -> Bool {
-    one.ordinal < other.ordinal
-  }
-
-  private var ordinal: Int { Self.allCases.firstIndex(of: self) ?? 0 }
 }
 
 /// A setting that differs between the cluster file and the VM.

@@ -1,7 +1,8 @@
 package import ForgeModel
+import ForgeSupport
 
 /// The stages of `up`, in execution order. `up --until` stops after one of them.
-package enum Stage: String, CaseIterable, Sendable, Comparable {
+package enum Stage: String, DeclarationOrdered, Sendable {
   /// The network, the storage, and VMs that are reachable over SSH.
   case machines
   /// The setup of time, packages, Docker and system settings, and the check of ip-detect.
@@ -15,10 +16,6 @@ package enum Stage: String, CaseIterable, Sendable, Comparable {
   /// The installation of DC/OS on all agents, until the Mesos leader lists each one.
   case agents
   case health
-
-  package static func < (one: Stage, other: Stage) -> Bool { one.ordinal < other.ordinal }
-
-  private var ordinal: Int { Self.allCases.firstIndex(of: self) ?? 0 }
 }
 
 /// Every kind of step that a run can contain, in execution order.

@@ -185,8 +185,8 @@ extension ClusterInventory {
     return attachedDisks(of: vm).flatMap { id, disk in
       disk.backing.filter { path in
         pools.contains { pool in
-          pool.containsPath(path)
-            && presence(of: VolumeID(path.fileName, in: pool.name, on: host)) == .missing
+          presence(of: VolumeID(path.fileName, in: pool.name, on: host)) == .missing
+            && pool.containsPath(path)
         }
       }.map { ($0, id) }
     }

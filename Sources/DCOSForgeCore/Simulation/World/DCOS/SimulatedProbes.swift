@@ -42,8 +42,9 @@ struct SimulatedProbes: Hashable {
       else { continue }
       let server = target.address.description
       let open = isFull ? world.listeningPorts(of: peer) : target.ports
+      let isLinked = world.isLinked(node, to: peer)
       for port in target.ports {
-        if !world.reaches(from: node, to: peer, port: port) {
+        if !isLinked || world.drops(from: node, to: peer, port: port) {
           failedPortProbes.append(.init(server: server, port: port, status: 124))
         } else if !open.contains(port) {
           failedPortProbes.append(

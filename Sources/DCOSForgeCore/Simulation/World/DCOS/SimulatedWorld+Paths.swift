@@ -7,10 +7,19 @@ import ForgeModel
 extension SimulatedWorld {
   /// Returns whether packets between running VMs arrive at the port, even if nothing listens.
   package func reaches(from source: SimulatedNode, to target: SimulatedNode, port: Int) -> Bool {
+    isLinked(source, to: target) && !drops(from: source, to: target, port: port)
+  }
+
+  /// Returns whether packets between the VMs arrive at every port that no fault blocks.
+  func isLinked(_ source: SimulatedNode, to target: SimulatedNode) -> Bool {
     guard source.isUp, target.isUp else { return false }
     return source.disk == target.disk
-      || !isCutOff(source.disk) && !isCutOff(target.disk) && !drops(source.name, target.name, port)
+      || !isCutOff(source.disk) && !isCutOff(target.disk)
         && source.address.map(target.accepts) != false
+  }
+
+  func drops(from source: SimulatedNode, to target: SimulatedNode, port: Int) -> Bool {
+    source.disk != target.disk && drops(source.name, target.name, port)
   }
 
   private func drops(_ source: NodeName, _ target: NodeName, _ port: Int) -> Bool {

@@ -415,9 +415,8 @@ extension SimulatedWorld {
   }
 
   func isCutOff(_ disk: String) -> Bool {
-    domains.on(disk: disk).map {
-      [.paused, .saved].contains($0.record.state) || $0.record.isDisconnected
-    } ?? false
+    guard let record = domains.on(disk: disk)?.record else { return false }
+    return record.state == .paused || record.state == .saved || record.isDisconnected
   }
 
   // MARK: records

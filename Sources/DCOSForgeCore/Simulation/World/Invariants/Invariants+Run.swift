@@ -121,14 +121,7 @@ extension InvariantState {
   }
 
   private func containsSecret(_ bytes: some Collection<UInt8>) -> Bool {
-    guard let first = secret.first else { return false }
-    var rest = bytes[...]
-    while let start = rest.firstIndex(of: first) {
-      rest = rest[start...]
-      if rest.starts(with: secret) { return true }
-      rest = rest.dropFirst()
-    }
-    return false
+    !secret.isEmpty && Array(bytes).holds(secret)
   }
 }
 

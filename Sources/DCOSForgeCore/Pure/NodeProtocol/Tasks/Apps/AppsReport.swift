@@ -182,7 +182,8 @@ private struct Pod: Decodable {
     var replica: MarathonApp.Replica {
       let containers = containers ?? []
       let states = Set(containers.map(\.status))
-      let isFailing = containers.flatMap { $0.conditions ?? [] }.contains {
+      let conditions = containers.flatMap { $0.conditions ?? [] }
+      let isFailing = conditions.contains {
         $0.value == "false" && $0.reason == "health-reported-by-mesos"
       }
       let condition: MarathonApp.Replica.Condition =

@@ -17,13 +17,8 @@ package struct UnitState: Hashable, Sendable {
   package static func parse(_ output: String) -> [String: UnitState] {
     var states: [String: UnitState] = [:]
     var values: [Substring: String] = [:]
-    let lines = output.utf8.split(
-      separator: UInt8(ascii: "\n"), maxSplits: ReportText.lineLimit,
-      omittingEmptySubsequences: false)
-    for line in lines.prefix(ReportText.lineLimit) + [""[...].utf8] {
-      if let sign = line.firstIndex(of: UInt8(ascii: "=")) {
-        values[Substring(line[..<sign])] = String(Substring(line[line.index(after: sign)...]))
-      }
+    for line in output.lines(upTo: ReportText.lineLimit) + [""] {
+      if let (key, value) = line.cut(at: "=") { values[key] = String(value) }
       guard line.isEmpty else { continue }
       if let id = values["Id"], isUnitName(id) {
         states[id] = UnitState(
@@ -38,17 +33,8 @@ package struct UnitState: Hashable, Sendable {
   }
 
   /// Returns whether a name is safe in an advised command, which is stricter than systemd's rule.
-  ///
-  /// A regex literal would be compiled anew for each unit, at more cost than all other parsing.
   private static func isUnitName(_ name: String) -> Bool {
-    !name.isEmpty
-      && name.utf8.enumerated().allSatisfy { index, byte in
-        switch Unicode.Scalar(byte) {
-        case "A"..."Z", "a"..."z", "0"..."9": true
-        case ":", "_", ".", "@", "-": index > 0
-        default: false
-        }
-      }
+    !name.isEmpty && name.isAlphanumeric(or: ":_.@-") && name.prefix(1).isAlphanumeric()
   }
 }
 
@@ -229,29 +215,35 @@ package struct HealthReport: Hashable, Sendable {
   private static let action = "checking health"
 
   private init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    var failures: [Question: OutcomeRecord] = [:]
     func outcome(_ question: Question) -> OutcomeRecord? {
       report.records(question.rawValue, as: OutcomeRecord.self).last
+    }
+    func notingFailure(_ question: Question) -> OutcomeRecord? {
+      let found = outcome(question)
+      if let found, found.status != 0 { failures[question] = found }
+      return found
     }
     installation = try report.record(
       Self.installation, of: Self.action, on: node.description)
     active = ActiveConfiguration(report)
     time = report.records(TimeRecord.kind, as: TimeRecord.self).last
     clock = report.records(ClockRecord.kind, as: ClockRecord.self).last
-    let disk = Self.lines(outcome(.disk))
+    let disk = Self.lines(notingFailure(.disk))
     disks = disk.compactMap { FileSystem($0) }
     readOnly = disk.compactMap { Self.path(in: $0, that: "read-only") }
     unreadable = disk.compactMap { Self.path(in: $0, that: "io-error") }
     unmounted = disk.compactMap { Self.path(in: $0, that: "not-mounted") }
     // A health command that failed yields nil, because its partial output would be mistaken for a
     // complete list.
-    func complete(_ question: Question) -> OutcomeRecord? {
-      outcome(question).flatMap { $0.status == 0 ? $0 : nil }
+    func complete(_ outcome: OutcomeRecord?) -> OutcomeRecord? {
+      outcome?.status == 0 ? outcome : nil
     }
-    addresses = complete(.addresses).map { Self.lines($0).compactMap(Self.address) }
+    addresses = complete(notingFailure(.addresses)).map { Self.lines($0).compactMap(Self.address) }
     neighbours = Self.lines(outcome(.neighbours)).compactMap { Neighbour($0) }
     docker = outcome(.docker)
     filter = outcome(.filter)
-    packetFilter = complete(.packetFilter).map { FilterState($0.text) }
+    packetFilter = complete(outcome(.packetFilter)).map { FilterState($0.text) }
     detected = outcome(.detect)
     failedPortProbes = report.records(PortProbeRecord.kind)
     listeners = Self.lines(outcome(.listeners)).compactMap(Listener.init)
@@ -260,7 +252,7 @@ package struct HealthReport: Hashable, Sendable {
     let replies = report.records(Question.echoes.rawValue, as: OutcomeRecord.self)
     echoes = ReportText.lines(replies.map(\.text).joined(separator: "\n")).compactMap(
       PingReply.init)
-    units = UnitState.parse(complete(.units)?.text ?? "")
+    units = UnitState.parse(complete(notingFailure(.units))?.text ?? "")
     let answer = report.records(ZooKeeperResponse.Record.kind, as: ZooKeeperResponse.Record.self)
       .last
     zooKeeperFailure = answer?.failure
@@ -278,9 +270,8 @@ package struct HealthReport: Hashable, Sendable {
     {
       ages[String(words[0])] = NodeNumbers.Size.read(words[1])
     }
-    for question in [Question.units, .paths, .disk, .addresses, .timedatectl] {
-      failures[question] = outcome(question).flatMap { $0.status == 0 ? nil : $0 }
-    }
+    for question in [Question.paths, .timedatectl] { _ = notingFailure(question) }
+    self.failures = failures
   }
 
   private static func lines(_ outcome: OutcomeRecord?) -> [Substring] {
