@@ -2,12 +2,18 @@
 import PackageDescription
 
 // MARK: settings
-// Times are CPU seconds of a debug build.
+// docs/performance.md has the measurements behind them.
 
 let environment = Context.environment
 
 // Warnings are errors only in CI, because those of a newer compiler must not stop a user's build.
 let refusesWarnings = environment["DCOSFORGE_CI"] != nil
+
+// A debug build skips the compiler's checks of itself, and its hash of the generated code. It has
+// debug information only with DCOSFORGE_DEBUG_INFO=1, which a debugger needs.
+let shortcuts =
+  ["-sil-verify-none", "-disable-llvm-verify", "-disable-incremental-llvm-codegen"]
+  + (environment["DCOSFORGE_DEBUG_INFO"] == nil ? ["-gnone"] : [])
 
 let settings: [SwiftSetting] =
   (refusesWarnings ? [.treatAllWarnings(as: .error)] : []) + [
@@ -19,13 +25,14 @@ let settings: [SwiftSetting] =
     .enableUpcomingFeature("InferIsolatedConformances"),
     .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
     .enableUpcomingFeature("ImmutableWeakCaptures"),
+    .unsafeFlags(shortcuts.flatMap { ["-Xfrontend", $0] }, .when(configuration: .debug)),
   ]
 
-// With Support and Model optimized, `rehearse --seeds 1..20` takes 17.0 s instead of 18.4 s.
+// Optimizing a module takes four times as long, which pays only for the loops over bytes in Support.
 // DCOSFORGE_OPTIMIZE=1 optimizes all modules, for long simulation runs.
 func optimization(of module: String) -> [SwiftSetting] {
-  let flags = ["-O", "-whole-module-optimization", "-num-threads", "2"]
-  return environment["DCOSFORGE_OPTIMIZE"] != nil || ["Support", "Model"].contains(module)
+  let flags = ["-O", "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"]
+  return environment["DCOSFORGE_OPTIMIZE"] != nil || module == "Support"
     ? [.unsafeFlags(flags, .when(configuration: .debug))] : []
 }
 
@@ -222,9 +229,12 @@ func tests(
   let parts = partOfTests?.filter { $0.split(separator: "/")[0] == directory }
   guard parts.map({ !$0.isEmpty }) ?? (directory != "Tidy") else { return nil }
   let files = parts?.map { String($0.dropFirst(directory.count + 1)) }.filter { !$0.isEmpty } ?? []
+  // Nothing imports these targets, and a separate job for the module would expand each `@Test` again.
+  let oneExpansion = SwiftSetting.unsafeFlags(
+    ["-no-emit-module-separately"], .when(configuration: .debug))
   return .testTarget(
     name: name, dependencies: uses, path: root + directory, exclude: exclude,
-    sources: files.isEmpty ? nil : files, swiftSettings: settings)
+    sources: files.isEmpty ? nil : files, swiftSettings: settings + [oneExpansion])
 }
 
 func unitTests(_ directory: String, uses: [Target.Dependency], exclude: [String] = []) -> Target? {
