@@ -1,11 +1,11 @@
-# The stages of `patching`, in which slowly starting web apps are polled. Sourced after scenario.sh.
+# Patches nodes and drains an agent while slowly starting web apps are polled. Sourced after
+# health.sh. It needs three agents, and in `stays_up` a pattern for the apps that must not go down.
 # shellcheck shell=bash disable=SC2154
 
 declare -A ports=([spread]=18080 [loose]=18081 [single]=18082)
-patch='echo patched >>/root/patches'
-check='systemctl is-active docker'
 
-answers() { curl -sf -m 1 -o /dev/null "http://$2:${ports[$1]}/"; }
+# The kernel accepts a connection at once, even if a busy host delays the answer.
+answers() { curl -sf --connect-timeout 1 -m 10 -o /dev/null "http://$2:${ports[$1]}/"; }
 
 # serves APP COUNT: whether that many agents answer on the app's port.
 serves() {
@@ -73,34 +73,30 @@ polled() {
   not_printed "/($stays_up) (will|may) "
 }
 
-# patched COUNT: whether each node has run the command that many times.
+# patched COUNT: whether that many nodes have run the command exactly once.
 patched() {
   local counts
   counts=$(dcosforge exec --all -- 'wc -l </root/patches') &&
-    [ "$(grep -cw "$1\$" <<<"$counts")" = 7 ]
+    [ "$(grep -cw '1$' <<<"$counts")" = "$1" ]
 }
 
-# All seven nodes are patched and rebooted.
-patch_all_nodes() {
-  expect 0 "no node is patched" dcosforge exec --all -- ': >/root/patches'
-  polled 0 "restart --run" dcosforge restart --run "$patch" --check "$check" --yes
-  cat "$work/out"
-  printed '/single will be down'
-  expect 0 "each node ran the command once" patched 1
-}
-
-# The command fails on an agent, and a repeated run skips the nodes that are done.
-fail_and_resume() {
-  local line="test ! -e /root/full || { echo 'no space left'; exit 3; }; $patch"
+# patch_nodes COUNT [SELECTOR...]: patches and reboots the COUNT selected nodes. The command fails
+# on one agent, and a repeated run skips the nodes that are done.
+patch_nodes() {
+  local line="test ! -e /root/full || { echo 'no space left'; exit 3; }; echo done >>/root/patches"
+  local check='systemctl is-active docker'
+  local patching=(dcosforge restart "${@:2}" --run "$line" --check "$check" --yes)
   expect 0 "no node is patched" dcosforge exec --all -- ': >/root/patches'
   on lxb002 touch /root/full
-  polled 6 "the run ends at lxb002" dcosforge restart --run "$line" --yes
+  polled 6 "restart --run ends at lxb002" "${patching[@]}"
+  cat "$work/out"
+  printed '/single will be down'
   printed 'no space left'
   expect 0 "no agent is closed" dcosforge status
   not_printed 'take no tasks|takes no tasks'
   on lxb002 rm /root/full
-  polled 0 "it is repeated" dcosforge restart --run "$line" --yes
-  expect 0 "each node ran the command once" patched 1
+  polled 0 "it is repeated" "${patching[@]}"
+  expect 0 "each node ran the command once" patched "$1"
 }
 
 runs_nothing() {
@@ -121,6 +117,5 @@ drain_and_undo() {
   expect 0 "the agent runs nothing" runs_nothing "${agents[0]}"
   expect 0 "drain --undo" dcosforge drain lxb001 --undo
   expect 0 "it gets the third replica" until_true 420 serves spread 3
-  expect 0 "the app shrinks again" marathon apps/spread?force=true -X PUT \
-    -H 'Content-Type: application/json' -d '{"instances": 2}'
+  remove_apps
 }

@@ -1,9 +1,13 @@
-# Agent drains and master failures while an app runs.
+# An upgrade, patching, agent drains and master failures while apps run.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
+# shellcheck source=lab/lib/health.sh
+source "$LAB_SOURCE/lib/health.sh"
+# shellcheck source=lab/lib/patching.sh
+source "$LAB_SOURCE/lib/patching.sh"
 scenario size=seven version=1.13.7 start=healthy
 
-release=2.0.6
+release=2.0.6 stays_up='spread|loose'
 
 prepare() { build_release "$release"; }
 before_stage() { start_app; }
@@ -59,6 +63,9 @@ stage_configuration() {
   expect 0 "the drain replaced the task" until_true 120 is_new_task
 }
 
+stage_patch() { patch_nodes 7; }
+stage_drain() { drain_and_undo; }
+
 # The leading master is powered off: degraded.
 stage_master-off() {
   local name domain
@@ -113,11 +120,6 @@ stage_no-scheduler() {
   expect 0 "the app has moved" until_true 120 has_moved
 }
 
-stage_rejoin() {
-  expect 0 "up installs the wiped agent" dcosforge up
-  expect 0 "all agents are active" all_agents_active
-}
-
 # registry_has unreachable|gone ID: whether Mesos's registry has the agent's ID in that list.
 registry_has() {
   local leader
@@ -131,7 +133,8 @@ stage_unreachable() {
   local restart='systemctl restart dcos-mesos-master'
   name=$(node_name "$task_host")
   id=$(resources "$task_host" "agent['id']")
-  expect 0 "up records the agents' IDs" dcosforge up
+  expect 0 "up installs any wiped agent, and records the agents' IDs" dcosforge up
+  expect 0 "all agents are active" all_agents_active
   expect 0 "Mesos gives up an agent after 40 s, not 5 minutes" \
     dcosforge exec --role master -- "echo MESOS_AGENT_PING_TIMEOUT=2secs >$extras && $restart"
   expect 0 "a new leader has all agents" until_true 300 all_agents_active

@@ -2,11 +2,17 @@
 #
 # hv1 is the lab's libvirtd. hv2 is another, in namespaces that are nested in the lab's and end with
 # them. A link joins their bridges.
+#
+# Its agents are also patched and drained, because DC/OS 1.11 cannot close an agent that has tasks.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
+# shellcheck source=lab/lib/health.sh
+source "$LAB_SOURCE/lib/health.sh"
+# shellcheck source=lab/lib/patching.sh
+source "$LAB_SOURCE/lib/patching.sh"
 scenario size=seven version=1.11.13 start=empty reads=docs/migrate-vm
 
-second=$LAB_STATE/hv2
+second=$LAB_STATE/hv2 stays_up=spread
 
 # at HOST COMMAND...: runs it in that host's network namespace.
 at() {
@@ -70,6 +76,9 @@ stage_up() {
   printed '^If one host fails: the quorum is lost'
   plan_is_empty
 }
+
+stage_patch() { patch_nodes 3 --role agent; }
+stage_drain() { drain_and_undo; }
 
 stage_tasks() {
   expect 0 "Marathon accepts an app for every agent" \

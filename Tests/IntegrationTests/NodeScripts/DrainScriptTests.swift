@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
-/// Tests of the scripts behind a drain and `restart --run`. `lab/run patching` runs them on nodes.
+/// Tests of the scripts behind a drain and `restart --run`. `lab/run drains` runs them on nodes.
 @Suite(.limited(.io), .needs(.sandbox)) struct DrainScriptTests {
   private let agent = Samples.spec.nodes[4]
 
