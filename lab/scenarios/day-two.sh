@@ -123,7 +123,7 @@ import_and_adopt() {
 
 stage_import() { as_if_installed_by_hand import_and_adopt; }
 
-# An agent's link goes down in libvirt. From here on, the stages need emulated nodes.
+# An agent's link goes down in libvirt. From here on, the stages need an emulated agent.
 stage_link() {
   local mac
   emulate lxb001
@@ -133,12 +133,12 @@ stage_link() {
   repaired "$agent +link-down"
 }
 
-# A master is paused, and its clock falls behind.
+# A master and an agent are paused, and the agent's clock falls behind.
 stage_pause() {
-  emulate lxzk01
-  virsh -q suspend dcos-lab-lxzk01
+  emulate lxb001
+  virsh -q 'suspend dcos-lab-lxzk01; suspend dcos-lab-lxb001'
   expect 0 "diagnose names the pause" diagnose_prints 'VM is paused'
-  expect 2 "plan only resumes it" dcosforge plan
+  expect 2 "plan only resumes them" dcosforge plan
   printed 'start +VM is paused'
   not_printed 'install-'
   repaired 'lxzk01 +machine-stopped'
@@ -155,7 +155,7 @@ stage_clock() {
 # More memory for the masters; less memory, a larger disk and a MOUNT volume for an agent.
 stage_resize() {
   local leader address=${agents[0]} memory disk
-  emulate lxzk01 lxb001
+  emulate lxb001
   app_runs
   leader=$(zookeeper_leader)
   memory=$(resources "$address" "int(agent['resources']['mem'])")
@@ -175,8 +175,8 @@ stage_resize() {
   expect 0 "up resizes" dcosforge up -o json
   grep '"step-finished"' "$work/out" | cut -c 1-260
   expect 0 "the leader was the last master" test "$(finished restart | cut -d ' ' -f 3)" = "$leader"
-  expect 0 "a master has its memory" \
-    on lxzk01 "awk '/MemTotal/ { exit \$2 < 1048576 }' /proc/meminfo"
+  expect 0 "a master runs with its memory" virsh dominfo dcos-lab-lxzk01
+  printed "^Max memory: +$((1152 * 1024)) KiB"
   expect 0 "Mesos has less memory" \
     test "$(resources "$address" "int(agent['resources']['mem'])")" -lt "$memory"
   expect 0 "and 4 GiB more of disk" \

@@ -135,18 +135,26 @@ stage_return() {
   expect 0 "it returns with the merged overlays" dcosforge up
 }
 
-stage_missing-volume() {
-  cut_power $domain
+# After a power cut, first a pool is not mounted, and then a volume is missing.
+stage_missing-disks() {
+  cut_power dcos-lab-{lxb001,lxzk01,lxcm02}
+  mount -t tmpfs empty $directory
+  for _ in 1 2; do
+    expect 8 "up is refused without the pool" dcosforge up --yes
+    printed 'is its file system mounted'
+  done
+  [ -z "$(ls $directory)" ]
+  umount $directory
   mkdir $second.away
   mv $second/* $second.away
-  expect 8 "up is refused" dcosforge up --yes
+  expect 8 "and without the volume" dcosforge up --yes
   printed 'data disk /dcos/volume0 is missing'
   [ -z "$(ls $second)" ]
   mv $second.away/* $second
   rmdir $second.away
   qemu-img create -q -f raw "$LAB_STATE/by-hand.img" 1M
   virsh -q attach-disk $domain "$LAB_STATE/by-hand.img" vdz --config
-  expect 0 "with the volume back, and a disk attached by hand, up starts it" dcosforge up
+  expect 0 "with both back, and a disk attached by hand, up starts the cluster" dcosforge up
 }
 
 # With less memory the agent also gets a new ID.
@@ -156,18 +164,6 @@ stage_attached-disk() {
   expect 0 "the disk is still attached" virsh -q domblklist $domain
   printed 'by-hand.img'
   expect 0 "Mesos has the persistent volume" until_true 60 has_volume
-}
-
-stage_unmounted-pool() {
-  cut_power dcos-lab-{lxb001,lxzk01,lxcm02}
-  mount -t tmpfs empty $directory
-  for _ in 1 2; do
-    expect 8 "up is refused" dcosforge up --yes
-    printed 'is its file system mounted'
-  done
-  [ -z "$(ls $directory)" ]
-  umount $directory
-  expect 0 "once it is mounted, up starts the cluster" dcosforge up
 }
 
 stage_layer() {
