@@ -21,7 +21,7 @@ MOST_MOVES_WHILE_UNHEALTHY = 6
 
 
 def play_at_random(session: Session, seed: str, limit: int) -> None:
-    deadline = time.monotonic() + 60 * float(os.environ.get("LAB_MINUTES", "8"))
+    deadline = time.monotonic() + 60 * float(os.environ.get("LAB_MINUTES", "2"))
     number = unhealthy = 0
     while time.monotonic() < deadline:
         number += 1

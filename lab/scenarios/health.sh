@@ -157,7 +157,7 @@ failed_election() {
 # advised_beside ARGUMENT...: runs dcosforge, and meanwhile appends `diagnose` output to $answers.
 advised_beside() {
   local pid
-  expect 0 "$*" timeout 30m dcosforge "$@" &
+  expect 0 "${*:1:3}" timeout 30m dcosforge "$@" &
   pid=$!
   while kill -0 $pid 2>/dev/null; do
     timeout 10 tail --pid=$pid -f /dev/null || true
@@ -207,7 +207,9 @@ stage_starting() {
   expect 0 "Exhibitor gets its real timing" on 'lxzk0[1-3]' touch /etc/standin.real-timing
   # The first restart goes through `exec`, which takes no lease: while a command holds the lease,
   # `diagnose` advises no restart anyway.
-  advised_beside exec lxzk01 -- 'systemctl restart --no-block dcos-exhibitor && sleep 100'
+  advised_beside exec lxzk01 -- 'systemctl restart dcos-exhibitor
+    until curl -s 127.0.0.1:8181/exhibitor/v1/cluster/state | grep \"serving; do sleep 2; done
+    sleep 10'
   advised_beside stop --yes
   advised_beside start
   advised_beside restart --role master --yes

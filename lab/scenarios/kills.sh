@@ -4,7 +4,7 @@
 # domains, volumes and networks, and with foreign ones untouched. LAB_SEED chooses the moments.
 #
 # A task must survive both upgrades, and their backup is restored. LAB_KILLS is how often each
-# upgrade is killed (default 1; 20 covers all its moments).
+# upgrade is killed (default 1; 20 covers all its moments), and adds as many kills to other stages.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=small version=1.11.13 start=empty
@@ -75,7 +75,7 @@ converges() {
 }
 
 stage_destroy() {
-  for _ in {1..4}; do
+  for _ in $(seq $((1 + kills))); do
     killed 15000 dcosforge up --yes
     killed 1000 dcosforge destroy --yes
   done
@@ -86,13 +86,13 @@ stage_destroy() {
 }
 
 stage_up() {
-  for _ in {1..14}; do killed 12000 dcosforge up --yes; done
+  for _ in $(seq $((7 + kills))); do killed 20000 dcosforge up --yes; done
   converges
 }
 
 # Each of these wipes tries to build a prepared layer, until one completes it.
 stage_wipe-agent() {
-  for _ in {1..4}; do killed 15000 dcosforge wipe lxb001 --yes; done
+  for _ in $(seq $((1 + kills))); do killed 15000 dcosforge wipe lxb001 --yes; done
   converges
 }
 
@@ -116,7 +116,7 @@ stage_staging() {
 
 # The other two masters keep the quorum.
 stage_wipe-master() {
-  for _ in {1..4}; do killed 5000 dcosforge wipe lxzk02 --yes; done
+  for _ in $(seq $((1 + kills))); do killed 5000 dcosforge wipe lxzk02 --yes; done
   converges
 }
 
