@@ -229,12 +229,9 @@ func tests(
   let parts = partOfTests?.filter { $0.split(separator: "/")[0] == directory }
   guard parts.map({ !$0.isEmpty }) ?? (directory != "Tidy") else { return nil }
   let files = parts?.map { String($0.dropFirst(directory.count + 1)) }.filter { !$0.isEmpty } ?? []
-  // Nothing imports these targets, and a separate job for the module would expand each `@Test` again.
-  let oneExpansion = SwiftSetting.unsafeFlags(
-    ["-no-emit-module-separately"], .when(configuration: .debug))
   return .testTarget(
     name: name, dependencies: uses, path: root + directory, exclude: exclude,
-    sources: files.isEmpty ? nil : files, swiftSettings: settings + [oneExpansion])
+    sources: files.isEmpty ? nil : files, swiftSettings: settings)
 }
 
 func unitTests(_ directory: String, uses: [Target.Dependency], exclude: [String] = []) -> Target? {
