@@ -15,13 +15,9 @@ SAMPLE ?= $(shell git rev-list --count HEAD 2>/dev/null || echo 0)
 SWIFT_TEST = Tests/run
 # For long runs and timing assertions: all modules optimized, in a separate build directory.
 OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimized
-# The suites that run more cases when DCOSFORGE_SEEDS is higher.
-SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
-SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
-SWEEPS := $(SWEEPS)|[.](BrokenUnit|DriveFailure|Random(Operator|Team)|Rebuild|SimulatedReport|Snapshot)Tests
-SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|Undo|UnfinishedWipe|Verdict.*)Tests
-# Table-driven suites that `swift test` only samples, and that every change must pass in full.
-TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Remedy|ScriptOutput|VerdictInvariant)Tests
+# The tables that `swift test` only samples, and that every change must pass in full: what earlier
+# releases stored, the command line, and DC/OS's verdicts on configurations.
+TABLES = [.](StoredFormat|InterruptedRun|AdvisedOptions|CommandPage|Remedy|GenconfSample)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
@@ -111,11 +107,15 @@ build-tests:
 test-mutants: ## run the mutation tests (MUTANTS="a b": only those)
 	Tests/mutants $(MUTANTS)
 
-.PHONY: test-seeds
-test-seeds: ## run 20 seeds per random simulation and all table rows; see also test-simulation
+.PHONY: test-tables
+test-tables: ## test every row of the tables of stored formats, commands and configurations
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	DCOSFORGE_SEEDS=20 $(SWIFT_TEST) \
-		--filter 'KeepEveryInvariant|RandomOperatorTests|$(TABLES)'
+	DCOSFORGE_SEEDS=20 $(SWIFT_TEST) --filter '$(TABLES)'
+
+.PHONY: test-seeds
+test-seeds: ## run the unit tests optimized, with every table row and 20 points of each sweep
+	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
+	DCOSFORGE_SEEDS=20 $(OPTIMIZED_TEST) --skip IntegrationTests
 
 .PHONY: test-runner
 test-runner: ## test the lab's runner on a lab without VMs (root)
@@ -126,10 +126,10 @@ test-native: build ## test the lab's native nodes, and that they leave the host 
 	DCOSFORGE=.build/$(CONFIG)/dcosforge Tests/native-nodes
 
 .PHONY: test-simulation
-test-simulation: ## test many simulation seeds, step orders and malformed responses
+test-simulation: ## run test-seeds with 1,000 seeds, every fault, and more malformed responses
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_SEEDS=$(or $(SEEDS),1000) DCOSFORGE_EXHAUSTIVE=$(SAMPLE) \
-		$(OPTIMIZED_TEST) --filter '$(SWEEPS)'
+		$(OPTIMIZED_TEST) --skip IntegrationTests
 	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(OPTIMIZED_TEST) --skip-build \
 		--filter 'HostileNumber|RunOrderTests'
 
@@ -169,7 +169,7 @@ test-package: ## package the debug build and test it in a clean Debian; after `m
 present = @for tests in $(1); do ls -d Tests/*Tests/$$tests >/dev/null || exit; done
 
 # $(call sanitized,NAME,TESTS,COMMAND): runs swift with a sanitizer, in a separate build directory.
-sanitized = DCOSFORGE_INTEGRATION=1 DCOSFORGE_TEST_NO_SKIP=1 \
+sanitized = DCOSFORGE_DEBUG_INFO=1 DCOSFORGE_INTEGRATION=1 DCOSFORGE_TEST_NO_SKIP=1 \
 	DCOSFORGE_PART_OF_TESTS="$(2)" swift $(3) --scratch-path .build/$(1) --sanitize $(1)
 
 # libvirt, and with it libtirpc, is loaded at run time. The sanitizers wrap libtirpc's functions,

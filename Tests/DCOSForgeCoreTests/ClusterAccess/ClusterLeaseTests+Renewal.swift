@@ -93,7 +93,8 @@ extension ClusterLeaseTests {
 
   /// The hypervisor stalls after this many milliseconds: before `up` reads the lease, before its
   /// first step, or between later steps.
-  @Test(arguments: [0, 10, 30, 100, 1500, 20_000, 180_000, 240_000, 420_000])
+  @Test(
+    arguments: TestSize.every(4, of: [0, 10, 30, 100, 1500, 20_000, 180_000, 240_000, 420_000]))
   func upSurvivesA36SecondHypervisorStall(_ milliseconds: Int) throws {
     let stall = Fault.hypervisorStalls("", at: .milliseconds(milliseconds), lasting: .seconds(36))
     let cluster = SimulatedCluster(seed: 30, faults: [stall])

@@ -18,7 +18,7 @@ import Testing
     "rehearse --seeds 1..1",
   ]
 
-  @Test(arguments: commands)
+  @Test(arguments: TestSize.every(3, of: commands))
   func commandFailsWhenStandardOutputIsFull(_ command: String) async throws {
     try await Executable.inDirectory { program in
       #expect(try await program.run("init").succeeded)

@@ -30,7 +30,8 @@ import Testing
     return try text.split(separator: "\n").map { try #require(parse($0), "\(text)") }
   }
 
-  @Test(arguments: Ending.allCases) func everyCommandPrintsItsError(_ ending: Ending) async throws {
+  @Test(arguments: TestSize.only([.noLibvirt], of: Ending.allCases))
+  func everyCommandPrintsItsError(_ ending: Ending) async throws {
     let commands = try await HelpDump.commands().filter { _, command in
       command.subcommands == nil
         && command.arguments?.contains { $0.names?.contains { $0.text == "-o" } == true } == true

@@ -51,7 +51,7 @@ import Testing
   }
 
   /// The times were measured with the lab's realistic release, and `start` also with DC/OS 2.2.1.
-  @Test(arguments: [(PowerAction.start, 49), (.start, 90), (.restart, 128)])
+  @Test(arguments: TestSize.sample([(PowerAction.start, 49), (.start, 90), (.restart, 128)]))
   func bootOfMastersIsNotEstimatedFromTheirInstallationOrFromAgents(
     _ action: PowerAction, _ measured: Int
   ) throws {

@@ -81,7 +81,7 @@ import Testing
     }
   }
 
-  @Test(arguments: TestSize.every(41, of: cases))
+  @Test(arguments: TestSize.every(283, of: cases))
   func diagnoseNamesTheUnitAndItsAdviceEndsHealthy(_ broken: Case) throws {
     let user = Operator(Self.clusters[broken.cluster])
     let node = try #require(user.spec.nodes(broken.role).last).name
@@ -180,7 +180,7 @@ import Testing
     #expect(try user.diagnose().health.summary == "healthy")
   }
 
-  @Test(arguments: TestSize.every(5, of: Array(clusters.indices)))
+  @Test(arguments: TestSize.only([clusters.count - 1], of: clusters.indices))
   func whileAClusterBootsTheOnlyAdviceIsToWait(cluster: Int) throws {
     let user = Operator(Self.clusters[cluster])
     try user.wait()

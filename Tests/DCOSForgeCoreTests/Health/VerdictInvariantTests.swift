@@ -149,7 +149,9 @@ import Testing
       || words.contains { ["restart", "reboot", "reset", "wipe"].contains(String($0)) }
   }
 
-  @Test(arguments: ["start", "host reboot", "restart of a master", "rolling restart"])
+  @Test(
+    arguments: TestSize.every(
+      4, of: ["start", "host reboot", "restart of a master", "rolling restart"]))
   func diagnoseSuggestsNoRestartOrWipeWhileTheClusterIsStarting(during event: String) throws {
     let site = try SettledCluster.of("2.2")
     let bench = site.copy()

@@ -41,7 +41,7 @@ import Testing
   }
 
   /// Unreadable objects, records, errors, container log lines and empty lines all count.
-  @Test(arguments: ["{}", #"{"record":"journal","now":1}"#, "oops", "0 x", ""])
+  @Test(arguments: TestSize.sample(["{}", #"{"record":"journal","now":1}"#, "oops", "0 x", ""]))
   func journalParserIgnoresEntriesBeyondItsLineLimitAndThrows(_ filler: String) throws {
     let entry = Array(SampleOutput.entry(1, #""x""#).utf8)
     var reading = LogReport(SmallWorld.node(1).name)

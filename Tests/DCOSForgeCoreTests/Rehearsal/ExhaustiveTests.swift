@@ -77,10 +77,21 @@ import Testing
     }
 
     /// The run without faults, which determines the points at which a fault can be injected.
-    var reference: SimulationDriver {
-      var driver = ExhaustiveTests.driver(scenario())
+    var reference: Reference { Self.references[self] ?? Reference(self) }
+
+    private static let references = Dictionary(
+      uniqueKeysWithValues: allCases.map { ($0, Reference($0)) })
+  }
+
+  struct Reference: Sendable {
+    let simulationRun: SimulationRun
+    let world: SimulatedWorld
+
+    init(_ subject: Subject) {
+      var driver = ExhaustiveTests.driver(subject.scenario())
       driver.runScenarioCommand()
-      return driver
+      simulationRun = driver.simulationRun
+      world = driver.cluster.state
     }
   }
 
@@ -134,9 +145,9 @@ import Testing
     #expect(simulationRun.violation == nil && simulationRun.commandRuns.map(\.succeeded) == [true])
   }
 
-  @Test(arguments: Subject.allCases, [false, true])
+  @Test(arguments: TestSize.only([.wipe], of: Subject.allCases), TestSize.sample([false, true]))
   func clusterRecoversAfterAnyHypervisorCallFails(subject: Subject, afterEffect: Bool) {
-    let calls = subject.reference.cluster.state.hypervisorCalls
+    let calls = subject.reference.world.hypervisorCalls
     #expect(calls >= subject.minimumCounts.calls)
     expectRecovery(
       "\(subject): a hypervisor call fails \(afterEffect ? "after" : "before") its effect",
@@ -145,10 +156,11 @@ import Testing
       })
   }
 
-  @Test(arguments: Subject.journaled) func clusterRecoversAfterAnyCommandOrTransferIsDropped(
+  @Test(arguments: TestSize.only([.up], of: Subject.journaled))
+  func clusterRecoversAfterAnyCommandOrTransferIsDropped(
     subject: Subject
   ) {
-    let scenarios = subject.reference.cluster.state.nodes.flatMap { node in
+    let scenarios = subject.reference.world.nodes.flatMap { node in
       (1...max(1, node.commandCount)).map {
         subject.scenario(faults: [.connectionDropped(node.name, atCommand: $0)])
       }
@@ -157,11 +169,11 @@ import Testing
     expectRecovery("\(subject): a command or transfer drops", scenarios)
   }
 
-  @Test(arguments: Subject.creatingVolumes)
+  @Test(arguments: TestSize.only([.up], of: Subject.creatingVolumes))
   func clusterRecoversAfterTheDiskIsFullAtAnyVolumeCreation(
     subject: Subject
   ) {
-    let volumes = subject.reference.cluster.state.volumesMade
+    let volumes = subject.reference.world.volumesMade
     #expect(volumes > 1)
     expectRecovery(
       "\(subject): the disk is full",
@@ -169,7 +181,9 @@ import Testing
   }
 
   /// `up` and `wipe` both build a prepared layer and stage packages, so power cuts hit those too.
-  @Test(arguments: Subject.creatingVolumes, ["lxzk01", "lxzk02", "lxb001"])
+  @Test(
+    arguments: TestSize.sample(Subject.creatingVolumes),
+    TestSize.sample(["lxzk01", "lxzk02", "lxb001"]))
   func clusterRecoversAfterANodeLosesPowerAtAnyTime(subject: Subject, node: String) throws {
     let run = try #require(subject.reference.simulationRun.commandRuns.first)
     let kinds = Set(run.report?.records.map(\.step.id.kind) ?? [])
@@ -189,7 +203,7 @@ import Testing
       })
   }
 
-  @Test(arguments: Subject.allCases)
+  @Test(arguments: TestSize.only([.up, .destroy], of: Subject.allCases))
   func clusterRecoversWhenARunIsKilledAfterAnyChangeToAHypervisorOrNode(
     subject: Subject
   ) throws {
@@ -200,7 +214,8 @@ import Testing
       (1...changes).map { subject.scenario(.killAtChange($0)) })
   }
 
-  @Test(arguments: Subject.allCases) func clusterRecoversAfterARunIsKilledAtAnyAwait(
+  @Test(arguments: TestSize.only([.upgrade], of: Subject.allCases))
+  func clusterRecoversAfterARunIsKilledAtAnyAwait(
     subject: Subject
   ) throws {
     let jobs = try #require(subject.reference.simulationRun.commandRuns.first?.jobs)
@@ -210,21 +225,24 @@ import Testing
       awaitsEach: jobs)
   }
 
-  @Test(arguments: Subject.journaled) func clusterRecoversAfterARunIsKilledAtAnyJournalRecord(
+  @Test(arguments: TestSize.only([.repair], of: Subject.journaled))
+  func clusterRecoversAfterARunIsKilledAtAnyJournalRecord(
     subject: Subject
   ) throws {
     expectRecovery(
       "\(subject): a kill after a record", try atEveryRecord(subject) { .killAtRecord($0) })
   }
 
-  @Test(arguments: Subject.journaled) func clusterRecoversAfterAFirstCtrlCAtAnyJournalRecord(
+  @Test(arguments: TestSize.only([.up], of: Subject.journaled))
+  func clusterRecoversAfterAFirstCtrlCAtAnyJournalRecord(
     subject: Subject
   ) throws {
     expectRecovery(
       "\(subject): the first Ctrl-C at a record", try atEveryRecord(subject) { .stopAtRecord($0) })
   }
 
-  @Test(arguments: Subject.journaled) func clusterRecoversAfterASecondCtrlCAtAnyJournalRecord(
+  @Test(arguments: TestSize.only([.wipe], of: Subject.journaled))
+  func clusterRecoversAfterASecondCtrlCAtAnyJournalRecord(
     subject: Subject
   ) throws {
     expectRecovery(

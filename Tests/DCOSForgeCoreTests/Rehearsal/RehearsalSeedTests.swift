@@ -40,9 +40,9 @@ import Testing
     }
     undisturbed.runScenarioCommand()
     let times = starts.withLock { $0 }
-    for master in masters {
+    for master in TestSize.sample(masters) {
       let start = try #require(times[master])
-      for lead in [100, 500, 900] {
+      for lead in TestSize.sample([100, 500, 900]) {
         let time = start - .milliseconds(lead)
         var driver = SimulationDriver(
           Simulated.rehearsal, Scenario(seed: 7131, faults: [.powersOff(bootstrap, at: time)]))
@@ -80,7 +80,7 @@ import Testing
     #expect(run.violation == nil && run.timeToHealthy == run.commandRuns[0].elapsed)
   }
 
-  @Test(arguments: ["1.11.13", "2.2.1"])
+  @Test(arguments: TestSize.sample(["1.11.13", "2.2.1"]))
   func clusterRecoversFromAnAgentReimageThatIsKilledAfterAnyOfItsChanges(version: String) {
     var spec = Samples.spec
     spec.dcos.version = Samples.must(DCOSVersion(version))
@@ -150,10 +150,10 @@ import Testing
 
   /// A wipe killed after its last change, but before it advances the generation, is not finished.
   /// Otherwise the next `up` would recreate a disk that has already booted, with the old host key.
-  @Test(arguments: ["lxb002", "lxzk01"])
+  @Test(arguments: TestSize.sample(["lxb002", "lxzk01"]))
   func clusterRecoversFromAWipeThatIsKilledAfterAnyOfItsChanges(node: String) {
     var kills = 0
-    for change in 1...9 {
+    for change in TestSize.every(5, of: 1...9) {
       let scenario = Scenario(
         seed: 4, .wipe([Samples.name(node)], rejoins: false), of: .healthy,
         interruption: .killAtChange(change))
@@ -163,6 +163,6 @@ import Testing
         if case .killed = $0.ending { true } else { false }
       }
     }
-    #expect(kills > 5)
+    #expect(kills > 5 / TestSize.step(5))
   }
 }

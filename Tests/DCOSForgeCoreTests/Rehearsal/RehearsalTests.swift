@@ -14,8 +14,13 @@ import Testing
 @Suite(.limited(.cpu)) struct RehearsalTests {
   /// A failure prints the `dcosforge rehearse --seed` command that reproduces it.
   @Test func randomRunsKeepEveryInvariant() async throws {
-    let count = TestSize.seeds(default: 12)
-    let summary = await Simulated.rehearsal.simulate(seeds: 1...UInt64(count))
+    let count = TestSize.seeds(default: 3)
+    // Few seeds start from nothing, so a small sample ends with one that does.
+    let fromNothing = try #require(
+      (UInt64(count)...).first { Scenario.drawn(seed: $0, for: Samples.spec).beginning == .nothing }
+    )
+    let last = TestSize.isWhole ? UInt64(count) : fromNothing
+    let summary = await Simulated.rehearsal.simulate(seeds: (last + 1 - UInt64(count))...last)
     for entry in summary.entries where entry.violation != nil {
       Issue.record("dcosforge rehearse --seed \(entry.seed): \(entry.violation ?? "")")
     }
@@ -111,7 +116,7 @@ import Testing
     #expect(simulationRun.commandRuns.last?.succeeded == true)
   }
 
-  @Test(arguments: ["lxzk02@400s", "lxb002@100s", "lxb002@20s"])
+  @Test(arguments: TestSize.sample(["lxzk02@400s", "lxb002@100s", "lxb002@20s"]))
   func stepWhoseNodeLosesPowerReportsThatTheVMIsOff(_ when: String) throws {
     let fault = try FaultSyntax.fault("powers-off=\(when)", of: Samples.spec)
     let run = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault])).commandRuns.first

@@ -112,7 +112,7 @@ import Testing
     for xml in Set(runs.flatMap(Self.elements)) { try expectWrittenBackUnchanged(xml) }
   }
 
-  @Test(arguments: InterruptedRun.names.filter { refusedByUp[$0] == nil })
+  @Test(arguments: TestSize.every(9, of: InterruptedRun.names.filter { refusedByUp[$0] == nil }))
   func upFinishesTheRunAndErasesOnlyASystemDiskThatTheOperatorHadGivenUp(_ name: String) throws {
     let cluster = try InterruptedCluster(name)
     let hadAppData = cluster.hasAppData
@@ -125,7 +125,9 @@ import Testing
     #expect(cluster.hasAppData == hadAppData)
   }
 
-  @Test(arguments: InterruptedRun.names.filter { $0.contains(/^(wipe|keep|repair|undo|snap)/) })
+  @Test(
+    arguments: TestSize.every(
+      9, of: InterruptedRun.names.filter { $0.contains(/^(wipe|keep|repair|undo|snap)/) }))
   func repeatedCommandFinishesTheRunAndErasesOnlyDisksOfTheNodesThatItNames(_ name: String) throws {
     let cluster = try InterruptedCluster(name)
     try cluster.repeatCommand()
@@ -144,12 +146,16 @@ import Testing
     #expect(cluster.lostDisks == [])
   }
 
-  @Test(arguments: [
-    "keep-data-disks-agreed", "undo-master", "wipe-agent-building-layer", "wipe-agent-committed",
-    "wipe-agent-drained", "wipe-agent-marking-gone", "wipe-agent-new-vm", "wipe-all-last-vms",
-    "wipe-master-building-layer", "wipe-master-committed", "wipe-masters-committed",
-    "wipe-masters-new-vms", "wipe-masters-uncommitted",
-  ])
+  @Test(
+    arguments: TestSize.every(
+      5,
+      of: [
+        "keep-data-disks-agreed", "undo-master", "wipe-agent-building-layer",
+        "wipe-agent-committed",
+        "wipe-agent-drained", "wipe-agent-marking-gone", "wipe-agent-new-vm", "wipe-all-last-vms",
+        "wipe-master-building-layer", "wipe-master-committed", "wipe-masters-committed",
+        "wipe-masters-new-vms", "wipe-masters-uncommitted",
+      ]))
   func undoReturnsTheNodesToTheirOldDisks(_ name: String) throws {
     let cluster = try InterruptedCluster(name)
     try cluster.undo().check()

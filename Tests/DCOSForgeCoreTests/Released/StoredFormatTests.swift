@@ -152,6 +152,9 @@ private struct StoredCluster: Sendable {
 }
 
 @Suite(.limited(.cpu)) struct StoredFormatTests {
+  /// The releases whose clusters are changed. The oldest one needs every migration.
+  private static let releases = TestSize.only([Release.all[0]], of: Release.all)
+
   @Test(arguments: Release.all)
   func clusterFromAnEarlierReleaseNeedsNoChangesAndItsJournalIsReadable(_ release: Release) throws {
     let stored = try StoredCluster(release)
@@ -162,7 +165,7 @@ private struct StoredCluster: Sendable {
     #expect(try stored.run { try await Repair($0, context: $1).problems() } == [])
   }
 
-  @Test(arguments: Release.all)
+  @Test(arguments: releases)
   func clusterFromAnEarlierReleaseStartsFromTheSameDisksAfterAPowerCut(_ release: Release) throws {
     var stored = try StoredCluster(release)
     let volumes = stored.volumes
@@ -180,7 +183,7 @@ private struct StoredCluster: Sendable {
     #expect(stored.volumes == volumes)
   }
 
-  @Test(arguments: Release.all)
+  @Test(arguments: releases)
   func upChangesSSHKeysAndResolversInPlaceOnAClusterFromAnEarlierRelease(_ release: Release) throws
   {
     var stored = try StoredCluster(release)
@@ -192,7 +195,7 @@ private struct StoredCluster: Sendable {
     #expect(try !stored.plan().hasChanges)
   }
 
-  @Test(arguments: Release.all)
+  @Test(arguments: releases)
   func planNamesTheMissingDiskOfAClusterFromAnEarlierRelease(_ release: Release) throws {
     let stored = try StoredCluster(release)
     try stored.cutPower()
@@ -209,7 +212,7 @@ private struct StoredCluster: Sendable {
     #expect(PlanText(stored.spec, plan).summary.hasPrefix("Refused: 1 problem"))
   }
 
-  @Test(arguments: Release.all)
+  @Test(arguments: releases)
   func upRedefinesAnUndefinedDomainFromAnEarlierReleaseWithItsDisk(_ release: Release) throws {
     let stored = try StoredCluster(release)
     let volumes = stored.volumes
@@ -247,7 +250,7 @@ private struct StoredCluster: Sendable {
   }
 
   /// The guest identifies each disk by its serial number, which must not change.
-  @Test(arguments: Release.sinceFormat3)
+  @Test(arguments: TestSize.sample(Release.sinceFormat3))
   func redefinedDomainFromAnEarlierReleaseKeepsItsDataDisks(_ release: Release) throws {
     let stored = try StoredCluster(release)
     try stored.cutPower()
@@ -259,7 +262,7 @@ private struct StoredCluster: Sendable {
     #expect(attached == stored.agent.data && Set(attached?.map(\.pool) ?? []).count == 2)
   }
 
-  @Test(arguments: Release.all)
+  @Test(arguments: releases)
   func clusterFromAnEarlierReleaseCanBeSnapshottedRestoredAndDiagnosed(_ release: Release) throws {
     let stored = try StoredCluster(release)
     try stored.run {
@@ -274,7 +277,7 @@ private struct StoredCluster: Sendable {
     #expect(diagnosis.fault?.id == "machine-off")
   }
 
-  @Test(arguments: Release.all)
+  @Test(arguments: releases)
   func wipeInAClusterFromAnEarlierReleaseDeletesOnlyTheWipedNodesVolumes(_ release: Release) throws
   {
     let stored = try StoredCluster(release)
@@ -298,7 +301,7 @@ private struct StoredCluster: Sendable {
     #expect(refusal?.observed == foreign.sorted().joined(separator: ", "))
   }
 
-  @Test(arguments: Release.all)
+  @Test(arguments: releases)
   func removedAgentFromAnEarlierReleaseReusesItsOldDisksWhenAddedBack(_ release: Release) throws {
     var stored = try StoredCluster(release)
     let agent = stored.agent
@@ -313,7 +316,7 @@ private struct StoredCluster: Sendable {
   }
 
   /// The agent is not in the cluster file, so only its domain ties its volumes to the cluster.
-  @Test(arguments: Release.all)
+  @Test(arguments: releases)
   func destroyOfAClusterFromAnEarlierReleaseResumesAfterEveryKill(_ release: Release) throws {
     var stored = try StoredCluster(release)
     stored.spec.nodes.removeLast()

@@ -80,7 +80,7 @@ import Testing
     #expect(isAnnounced == (store == .zooKeeper))
   }
 
-  @Test(arguments: [false, true])
+  @Test(arguments: TestSize.sample([false, true]))
   func restoreResumesAfterDcosforgeIsKilledAtAnyChangeToTheCluster(rebooting: Bool) throws {
     let whole = cluster()
     #expect(try restore(on: whole).status == .success)

@@ -21,7 +21,7 @@ import Testing
     Request(.power(.restart, bench.agents), allowsDowntime: allowsDowntime)
   }
 
-  @Test(arguments: SimulatedApp.Check.allCases, [false, true])
+  @Test(arguments: SimulatedApp.Check.allCases, TestSize.sample([false, true]))
   func rollingRestartLeavesOneOfTwoSlowReplicasServing(check: SimulatedApp.Check, isPod: Bool)
     throws
   {
@@ -44,7 +44,7 @@ import Testing
   }
 
   /// Generates apps, batch sizes and versions, and holds every run to its plan.
-  @Test(arguments: 0..<UInt64(TestSize.seeds(default: 9)))
+  @Test(arguments: 0..<UInt64(TestSize.seeds(default: 2)))
   func noAppDropsBelowWhatThePlanPromised(seed: UInt64) throws {
     var draw = SeededGenerator(seed: seed, stream: "apps")
     var bench = try Bench.installed(on: DCOSVersion.closings[Int(seed % 3)], seed: seed)

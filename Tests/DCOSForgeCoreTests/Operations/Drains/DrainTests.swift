@@ -33,7 +33,7 @@ import Testing
     }.value?.check()
   }
 
-  @Test(arguments: DCOSVersion.closings, [true, false])
+  @Test(arguments: TestSize.sample(DCOSVersion.closings), TestSize.only([true], of: [true, false]))
   func noRoutineCommandReturnsADrainedAgent(version: DCOSVersion, isOn: Bool) throws {
     var bench = try drained(on: version)
     if !isOn { try bench.power(.stop, ["\(agent)"]).check() }
@@ -140,7 +140,7 @@ import Testing
     }
   }
 
-  @Test(arguments: DCOSVersion.closings)
+  @Test(arguments: TestSize.sample(DCOSVersion.closings))
   func undoWhileTheClusterIsOffTakesEffectWithItsStart(version: DCOSVersion) throws {
     let bench = try drained(on: version)
     try bench.power(.stop).check()
@@ -163,7 +163,7 @@ import Testing
 
   enum Work: CaseIterable { case drain, undo, stop, patch }
 
-  @Test(arguments: DCOSVersion.closings, Work.allCases)
+  @Test(arguments: TestSize.sample(DCOSVersion.closings), Work.allCases)
   func runThatIsKilledOrInterruptedLeavesNoAgentClosedWithoutStatusSayingSo(
     version: DCOSVersion, work: Work
   ) throws {

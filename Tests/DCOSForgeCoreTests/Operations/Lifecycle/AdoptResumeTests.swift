@@ -45,10 +45,11 @@ import Testing
   }
 
   @Test func adoptKilledAfterAnyChangeToANodeOrVMIsFinishedByTheNextAdopt() throws {
+    let step = TestSize.step(7)
     var points = 0
     var killed = 0
-    while killed == points {
-      points += 1
+    while killed * step == points {
+      points += step
       let (bench, stateDirectory) = try lost(320)
       let end = bench.cluster.state.changes + points
       do {
@@ -60,14 +61,15 @@ import Testing
     }
     // On each of the five nodes, `adopt` adds a key, replaces the pool's copy of the metadata in
     // two changes, and writes the domain's.
-    #expect(killed == 20)
+    #expect(killed == 20 / step)
   }
 
   @Test func adoptKilledAtAnyProgressEventIsFinishedByTheNextAdopt() throws {
+    let step = TestSize.step(7)
     var points = 0
     var killed = 0
-    while killed == points {
-      points += 1
+    while killed * step == points {
+      points += step
       let (bench, stateDirectory) = try lost(321)
       let count = Locked(0)
       let point = points
@@ -84,7 +86,7 @@ import Testing
       }
       try expectAdoptionCompletes(bench, stateDirectory, "kill at record \(points)")
     }
-    #expect(killed > 10)
+    #expect(killed >= 11 / step)
   }
 
   @Test(arguments: [false, true]) func adoptCanStillFinishAfterAnyOneHypervisorCallFails(

@@ -70,14 +70,14 @@ import Testing
     #expect(try agents.map { try bench.node($0).agentNumber } == [1, 0, 1])
   }
 
-  @Test(arguments: ["rack:r1", "rack:r2"])
+  @Test(arguments: TestSize.sample(["rack:r1", "rack:r2"]))
   func upFinishesOrRevertsAnAttributeChangeAfterBeingKilled(then attribute: String) throws {
     var whole = try bench()
     removeRecords(whole)
     let world = whole.cluster.state
     whole.spec.nodes[4].attributes = ["rack:r2"]
     try whole.up()
-    for change in 1...(whole.cluster.state.changes - world.changes) {
+    for change in TestSize.every(3, of: 1...(whole.cluster.state.changes - world.changes)) {
       let cluster = SimulatedCluster(beginningWith: world, seed: UInt64(change), faults: .none)
       var bench = Bench(cluster, spec: whole.spec)
       #expect(throws: Simulation.Failure.self) {

@@ -45,7 +45,8 @@ import Testing
 
   /// The first `up` is killed at each of its last changes in turn. In a cluster without agents,
   /// those changes record that the ZooKeeper quorum was verified.
-  @Test(arguments: [false, true]) func upVerifiesTheQuorumAgainIfKilledBeforeRecordingTheResult(
+  @Test(arguments: TestSize.sample([false, true]))
+  func upVerifiesTheQuorumAgainIfKilledBeforeRecordingTheResult(
     powerCut: Bool
   ) throws {
     let spec = Samples.cluster(masters: 3, agents: 0, publicAgents: 0)

@@ -63,7 +63,7 @@ import Testing
     }.value
   }
 
-  @Test(arguments: versions, [true, false])
+  @Test(arguments: TestSize.sample(versions), [true, false])
   func appRunsAgainAfterItsAgentIsWiped(_ version: DCOSVersion, rejoins: Bool) throws {
     let bench = try running(version)
     let report = try bench.wipe(["lxb001"], rejoins: rejoins)

@@ -176,7 +176,7 @@ import Testing
     #expect("\(drain.outcome)".contains("drained, except for 1 task"))
   }
 
-  @Test(arguments: [(4, true), (5, false)])
+  @Test(arguments: TestSize.every(2, of: [(4, true), (5, false)]))
   func runWarnsThatAnAgentMayDropATaskAfterADrainOnlyBeforeDCOS205(patch: Int, warns: Bool)
     throws
   {

@@ -78,7 +78,8 @@ import Testing
     #expect(try bench.node("a1").boots == 1)
   }
 
-  @Test(arguments: [false, true]) func migratedVMCanBeStoppedResizedSnapshottedWipedAndDestroyed(
+  @Test(arguments: TestSize.sample([false, true]))
+  func migratedVMCanBeStoppedResizedSnapshottedWipedAndDestroyed(
     keepsCopies: Bool
   ) throws {
     var bench = try running()

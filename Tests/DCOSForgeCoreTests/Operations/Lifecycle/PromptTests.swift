@@ -29,7 +29,9 @@ import Testing
 
   private var refusals: [Fault] { Samples.spec.members.map { .promptsFail($0.name) } }
 
-  @Test(arguments: versions) func firstUpSendsEveryKindOfPromptAndRecordsEach(version: DCOSVersion)
+  @Test(arguments: TestSize.sample(versions)) func firstUpSendsEveryKindOfPromptAndRecordsEach(
+    version: DCOSVersion
+  )
     throws
   {
     let bench = newBench(version)
@@ -77,7 +79,8 @@ import Testing
     return bench.cluster.state.now.since(began)
   }
 
-  @Test(arguments: Work.allCases) func commandPromptsAndSucceedsAlsoIfEveryPromptIsRefused(
+  @Test(arguments: TestSize.only([.start], of: Work.allCases))
+  func commandPromptsAndSucceedsAlsoIfEveryPromptIsRefused(
     work: Work
   ) throws {
     var prompted = try Bench.installed(on: DCOSVersion(2, 2, 1))
@@ -88,7 +91,7 @@ import Testing
     #expect(!sent.isEmpty && sent.values.allSatisfy { $0.count <= $0[0].prompt.limit })
   }
 
-  @Test(arguments: [Work.restart, .wipeMaster, .repair, .upgrade])
+  @Test(arguments: TestSize.only([.repair], of: [Work.restart, .wipeMaster, .repair, .upgrade]))
   func mesosDNSIsNotRestartedWhileAgentsRun(work: Work) throws {
     var bench = try Bench.installed(on: DCOSVersion(1, 11, 13))
     _ = try perform(work, on: &bench)
@@ -156,10 +159,11 @@ import Testing
       bench.prompts.map(\.prompt.summary) == (0..<2).map { _ in "woke dcos-metronome.service" })
   }
 
-  @Test(arguments: [
-    ("dcos-metronome.service", UnitOutage.Kind.stopped), ("dcos-etcd.service", .broken),
-    ("dcos-cockroach.service", .broken),
-  ])
+  @Test(
+    arguments: TestSize.sample([
+      ("dcos-metronome.service", UnitOutage.Kind.stopped), ("dcos-etcd.service", .broken),
+      ("dcos-cockroach.service", .broken),
+    ]))
   func stoppedUnitsAndTheDatabasesAreLeftAlone(unit: String, kind: UnitOutage.Kind) throws {
     let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
     bench.cluster.takeDown(unit, on: Samples.name("lxzk02"), as: kind)
@@ -187,7 +191,7 @@ import Testing
   }
 
   /// Interrupts `start` at each of its prompts, and requires the next one to finish the work.
-  @Test(arguments: versions, ["kill", "reboot", "power cut"])
+  @Test(arguments: TestSize.sample(versions), ["kill", "reboot", "power cut"])
   func startRecoversFromAnAccidentAtAnyPrompt(version: DCOSVersion, accident: String) throws {
     let first = try Bench.installed(on: version)
     try first.power(.stop).check()
@@ -198,7 +202,7 @@ import Testing
     let undisturbed = copy()
     try undisturbed.power(.start).check()
     try #require(undisturbed.prompts.count > 20)
-    for (node, prompt, moment) in TestSize.every(7, of: undisturbed.prompts) {
+    for (node, prompt, moment) in TestSize.every(40, of: undisturbed.prompts) {
       let bench = copy()
       let (spec, keys) = (bench.spec, bench.wanted.keys)
       _ = try? Simulation.run(on: bench.cluster) { cluster in

@@ -50,7 +50,7 @@ import Testing
     #expect(try bench.plan().steps.map(\.id.kind) == [.health])
   }
 
-  @Test(arguments: [(2, 3, false), (2, 3, true), (4, 5, false)])
+  @Test(arguments: TestSize.every(3, of: [(2, 3, false), (2, 3, true), (4, 5, false)]))
   func onlyRepairRecreatesALostMajorityOfMasters(
     lost: Int, count: Int, keepingDomain: Bool
   ) throws {
@@ -139,7 +139,8 @@ import Testing
     try expectData("apps", bench)
   }
 
-  @Test(arguments: [false, true]) func repairOfLostMasterMajorityResumesAfterBeingKilled(
+  @Test(arguments: TestSize.sample([false, true]))
+  func repairOfLostMasterMajorityResumesAfterBeingKilled(
     cuttingPower: Bool
   ) throws {
     let whole = try bench(losing: 2, of: 3)
@@ -190,7 +191,7 @@ import Testing
     try expectData("initial", bench)
   }
 
-  @Test(arguments: [(1, true), (3, false)])
+  @Test(arguments: TestSize.only([(1, true)], of: [(1, true), (3, false)]))
   func repairAfterLosingAllMastersCreatesMastersThatAcceptARestore(count: Int, keepingDomain: Bool)
     throws
   {

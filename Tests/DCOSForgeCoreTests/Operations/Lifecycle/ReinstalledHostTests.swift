@@ -40,7 +40,7 @@ import Testing
     }
   }
 
-  @Test(arguments: [Samples.spec, Samples.spec(on: 2), Samples.spec(on: 3)])
+  @Test(arguments: TestSize.sample([Samples.spec, Samples.spec(on: 2), Samples.spec(on: 3)]))
   func upRestoresTheClusterFromItsExistingDisks(_ spec: ClusterSpec) throws {
     let bench = try reinstalled(spec)
     addFile("debian-12.qcow2", to: bench)

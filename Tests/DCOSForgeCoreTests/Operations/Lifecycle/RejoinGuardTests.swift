@@ -128,7 +128,8 @@ import Testing
     #expect(try bench.run(Request(stop, allowsDowntime: true)).status == .success)
   }
 
-  @Test(arguments: [2, 3]) func wipeRefusesAMajorityOfMastersEvenIfTheirDomainsAreUndefined(
+  @Test(arguments: TestSize.every(2, of: [2, 3]))
+  func wipeRefusesAMajorityOfMastersEvenIfTheirDomainsAreUndefined(
     _ count: Int
   ) throws {
     let bench = try healthy()

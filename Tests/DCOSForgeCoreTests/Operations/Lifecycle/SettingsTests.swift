@@ -100,7 +100,7 @@ import Testing
     #expect(try bench.node("lxb001").keys.file.dropFirst() == [bob])
   }
 
-  @Test(arguments: ["", "command=\"echo ü\" ", "no-pty, no-user-rc "])
+  @Test(arguments: TestSize.sample(["", "command=\"echo ü\" ", "no-pty, no-user-rc "]))
   func singleUpInstallsSSHKeysThatCloudInitCannotInstall(options: String) throws {
     var bench = Bench(seed: 71)
     bench.spec.ssh.authorizedKeys = [alice + "@büro", options + bob]
@@ -186,7 +186,9 @@ import Testing
     #expect(stale(bench) == nil)
   }
 
-  @Test(arguments: ["start", "restart", "repair", "wipe", "wipe --all", "create", "restore"])
+  @Test(
+    arguments: TestSize.only(
+      ["start"], of: ["start", "restart", "repair", "wipe", "wipe --all", "create", "restore"]))
   func keyListedAgainInTheClusterFileIsReauthorizedByUpButByNoOtherCommand(after command: String)
     throws
   {

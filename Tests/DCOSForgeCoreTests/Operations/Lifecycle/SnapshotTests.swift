@@ -152,7 +152,7 @@ import Testing
   }
 
   /// `up` must never start a mixture of restored and unrestored VMs.
-  @Test(arguments: TestSize.every(2, of: [1, 5, 9, 14, 17, 20, 23]))
+  @Test(arguments: TestSize.sample([1, 5, 9, 14, 17, 20, 23]))
   func killedRestoreBlocksOtherCommandsUntilItIsRepeated(_ changes: Int) throws {
     let bench = try restoreKilled(after: changes)
     let refusals = try bench.plan().refusals
@@ -202,7 +202,8 @@ import Testing
     #expect(awaitingRestore(bench) == left)
   }
 
-  @Test(arguments: [true, false]) func failedRestoreCanBeAbandonedByDeletingTheSnapshot(
+  @Test(arguments: TestSize.sample([true, false]))
+  func failedRestoreCanBeAbandonedByDeletingTheSnapshot(
     isDeletedByHand: Bool
   ) throws {
     let bench = try Bench.installed()
@@ -290,7 +291,7 @@ import Testing
     #expect(error?.advice.contains("dcosforge adopt") == true)
   }
 
-  @Test(arguments: ["stop lxb001", "stop lxzk01", "create-snapshot"])
+  @Test(arguments: TestSize.sample(["stop lxb001", "stop lxzk01", "create-snapshot"]))
   func interruptedCreateRestartsTheVMsAndLeavesNoSnapshot(at step: String) throws {
     let bench = try Bench.installed()
     let spec = bench.spec

@@ -139,7 +139,7 @@ import Testing
     #expect(layers(bench) == [])
   }
 
-  @Test(arguments: TestSize.every(3, of: Stage.allCases.reversed()))
+  @Test(arguments: TestSize.sample(Stage.allCases.reversed()))
   func upCanStopAfterAnyPhaseAndContinueLater(_ stage: Stage) throws {
     let bench = bench(seed: 311, preparations: 2)
     #expect(try bench.up(until: stage).status == .success)

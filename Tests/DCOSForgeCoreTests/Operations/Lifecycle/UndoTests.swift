@@ -216,7 +216,7 @@ import Testing
     #expect(try bench.node("lxzk03").disk == disk)
   }
 
-  @Test(arguments: [true, false])
+  @Test(arguments: TestSize.sample([true, false]))
   func wipeOfAllMastersIsUndoneOnlyAsAWhole(isFromReleaseFour: Bool) throws {
     let disk = try bench.node("lxzk01").disk
     let all = bench.spec.nodes.map(\.name)
@@ -247,7 +247,7 @@ import Testing
     #expect(report.plan.warnings == ["lxb003 stays as it is: it has no disk to return to"])
   }
 
-  @Test(arguments: ["lxb002", "lxzk02"], [1, 2])
+  @Test(arguments: ["lxb002", "lxzk02"], TestSize.sample([1, 2]))
   func wipeThatReleaseFourLeftUnfinishedCanBeUndone(name: String, attempts: Int) throws {
     let disk = try bench.node(name).disk
     for _ in 1...attempts {

@@ -232,7 +232,7 @@ import Testing
     #expect(failed.ended - failed.started < .seconds(300))
   }
 
-  @Test(arguments: TestSize.every(3, of: Stage.allCases))
+  @Test(arguments: TestSize.sample(Stage.allCases))
   func upContinuesFromARunThatStoppedAfterAnyPhase(_ stage: Stage) throws {
     let cluster = SimulatedCluster(seed: 8)
     let (report, _) = try Simulated.up(on: cluster, until: stage)

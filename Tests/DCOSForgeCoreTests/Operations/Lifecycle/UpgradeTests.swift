@@ -18,7 +18,6 @@ import Testing
 
 /// Tests that change the DC/OS version or parameters of a running cluster.
 @Suite(.limited(.cpu)) struct UpgradeTests {
-  private static let rehearsal = Rehearsal(Samples.spec)
   /// A cluster of DC/OS 2.0, for parameter changes with `up --drain`.
   private static let draining: Rehearsal = {
     var spec = Samples.spec
@@ -31,7 +30,7 @@ import Testing
     _ act: Scenario.Act = reconfiguration, seed: UInt64 = 1, faults: FaultPlan = .none,
     interruption: Scenario.Interruption? = nil, drains: Bool = false
   ) -> SimulationRun {
-    (drains ? Self.draining : Self.rehearsal).simulate(
+    (drains ? Self.draining : Simulated.rehearsal).simulate(
       Scenario(seed: seed, act, of: .healthy, faults: faults, interruption: interruption))
   }
 
@@ -40,7 +39,7 @@ import Testing
     return "\(run.violation ?? "") \(commands) \(run.lastEvents)"
   }
 
-  @Test(arguments: [true, false])
+  @Test(arguments: TestSize.only([true], of: [true, false]))
   func singleUpRunUpgradesEveryNodeInPlace(isRelease: Bool) throws {
     let run = simulate(.upgrade(isRelease: isRelease))
     #expect(run.violation == nil, explanation(run))
@@ -64,7 +63,8 @@ import Testing
     #expect(before.tasks(in: later) == "1 task; 1 finished or killed in the meantime: web.1")
   }
 
-  @Test(arguments: [false, true]) func upgradeResumesAndCompletesWhenKilledAfterAnyChange(
+  @Test(arguments: TestSize.only([false], of: [false, true]))
+  func upgradeResumesAndCompletesWhenKilledAfterAnyChange(
     drains: Bool
   )
     throws
@@ -77,21 +77,24 @@ import Testing
     }
   }
 
-  @Test(arguments: UpgradeFault.allCases)
+  @Test(arguments: TestSize.sample(UpgradeFault.allCases))
   func upgradeCompletesWhenRetriedAfterFailingOnOneNode(_ fault: UpgradeFault) {
     let some = ["lxzk02", "lxb001"].map(Samples.name)
     let nodes = Samples.spec.nodes.filter { fault == .exchange || some.contains($0.name) }
-    for node in fault == .exchange ? TestSize.every(2, of: nodes) : nodes {
+    for node in TestSize.sample(nodes) {
       let run = simulate(faults: [.upgradeFails(node.name, fault)])
       #expect(run.violation == nil, explanation(run))
     }
   }
 
-  @Test(arguments: [
-    ("lxzk", UpgradeFault.start, "did not recover after its upgrade"),
-    ("lxb", .identity, "did not recover its state after the upgrade"),
-    ("lxb", .tasks, "did not recover its state after the upgrade"),
-  ])
+  @Test(
+    arguments: TestSize.every(
+      2,
+      of: [
+        ("lxzk", UpgradeFault.start, "did not recover after its upgrade"),
+        ("lxb", .identity, "did not recover its state after the upgrade"),
+        ("lxb", .tasks, "did not recover its state after the upgrade"),
+      ]))
   func upgradeStopsAtTheFirstNodeThatDoesNotRecover(
     _ kind: String, _ fault: UpgradeFault, _ summary: String
   ) throws {
@@ -105,7 +108,7 @@ import Testing
 
   /// The upgrade keeps running on the node, and the run reattaches to it.
   @Test func upgradeCompletesWhenTheSSHConnectionDropsAtAnyCommand() {
-    for command in TestSize.every(11, of: 1...20) {
+    for command in TestSize.sample(1...20) {
       let node = Samples.name(command.isMultiple(of: 2) ? "lxzk01" : "lxb001")
       let run = simulate(faults: [.connectionDropped(node, atCommand: command)])
       #expect(run.violation == nil, explanation(run))
@@ -121,7 +124,7 @@ import Testing
 
   /// The node comes back with the old DC/OS.
   @Test func nodeThatLosesPowerDuringAnUpgradeStillEndsUpUpgraded() {
-    for node in TestSize.every(3, of: Samples.spec.members) {
+    for node in TestSize.sample(Samples.spec.members) {
       for seconds in TestSize.sample([5, 100, 300, 500]) {
         let run = simulate(faults: [.powersOff(node.name, at: .seconds(seconds))])
         let elapsed = run.commandRuns.first?.elapsed ?? .zero
@@ -142,7 +145,7 @@ import Testing
     let world = bench.cluster.state
     var taken: Set<Int> = []
     var refused: Set<Int> = []
-    for change in 1...100 {
+    for change in 1...100 where TestSize.isWhole || !refused.contains(3) {
       let cluster = SimulatedCluster(beginningWith: world, seed: 53, faults: .none)
       let kill = world.changes + change
       guard (try? Simulated.up(on: cluster, wanted: newer, killAtChanges: kill)) == nil else {
@@ -153,6 +156,7 @@ import Testing
       let later = Samples.spec.nodes(.master).count {
         cluster.state.node($0.name)?.installedFrom?.hasPrefix("version \(new)") == true
       }
+      guard TestSize.isWhole || !taken.union(refused).contains(later) else { continue }
       let invariants = InvariantState(Samples.spec, secret: "private")
       cluster.observe { event, world in
         if case .upgrade(let name) = event.kind {
@@ -336,7 +340,7 @@ import Testing
     #expect(world.violation == "upgrade: two upgrades run at once on lxb001")
   }
 
-  @Test(arguments: [true, false])
+  @Test(arguments: TestSize.sample([true, false]))
   func newParameterChangeAfterAFailedAgentUpgradeRepeatsTheHealthCheckAndBackup(reverts: Bool)
     throws
   {

@@ -89,7 +89,8 @@ import Testing
       ])
   }
 
-  @Test(arguments: [false, true]) func restartRebootsOneNodeAtATimeAndTheLeaderAfterTheOtherMasters(
+  @Test(arguments: TestSize.every(2, of: [false, true]))
+  func restartRebootsOneNodeAtATimeAndTheLeaderAfterTheOtherMasters(
     force: Bool
   ) throws {
     bench.cluster.observe { _, world in

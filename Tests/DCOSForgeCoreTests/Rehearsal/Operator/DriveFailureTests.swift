@@ -52,7 +52,8 @@ import Testing
       ? all : usual + TestSize.every(4, of: stride(from: 0, to: all.count, by: 47)).map { all[$0] }
   }()
 
-  @Test(arguments: cases) func recoveryFromMissingVMsOrDisksLosesOnlyDataThatWasPermanentlyGone(
+  @Test(arguments: TestSize.every(4, of: cases))
+  func recoveryFromMissingVMsOrDisksLosesOnlyDataThatWasPermanentlyGone(
     layout: Layout, failure: DriveFailure
   ) throws {
     let rehearsal = try #require(Self.rehearsals[layout])
@@ -67,11 +68,11 @@ import Testing
   /// the second, the data disks of all masters survive. In the third, one agent loses its data
   /// disk.
   @Test(
-    arguments: [
+    arguments: TestSize.sample([
       (DriveFailure(nodes: everyNode, system: .gone, metadata: .gone), ["m1", "m2"]),
       (DriveFailure(nodes: everyNode, system: .gone, metadata: .gone), []),
       (DriveFailure(nodes: [Samples.name("a2")], data: .gone), []),
-    ], [false, true])
+    ]), TestSize.sample([false, true]))
   func repairOfMissingDisksLosesNoDataWhenKilledAndFollowedByUp(
     _ loss: (DriveFailure, [String]), cuttingPower: Bool
   ) throws {
@@ -123,7 +124,8 @@ import Testing
     #expect(user.cluster.state.changes == changes)
   }
 
-  @Test(arguments: [1, 3]) func repairLosesNoDataWhenZooKeeperEpochFilesArePartiallyWritten(
+  @Test(arguments: TestSize.sample([1, 3]))
+  func repairLosesNoDataWhenZooKeeperEpochFilesArePartiallyWritten(
     masters: Int
   ) throws {
     let spec = Samples.cluster(masters: masters, agents: 1, publicAgents: 0)

@@ -96,7 +96,7 @@ import Testing
     environment["DCOSFORGE_OPERATOR"]?.split(separator: ",").flatMap { part in
       let ends = part.split(separator: "-").compactMap { Int($0) }
       return Array(ends[0]...ends[ends.count - 1])
-    } ?? Array(0..<TestSize.seeds(default: 6))
+    } ?? Array(0..<TestSize.seeds(default: 2))
 
   @Test(arguments: seeds) func noSequenceOfMovesSurprisesTheOperator(seed: Int) {
     let topology = [0, 1, 0, 2, 0, 1, 3][seed % 7]
@@ -114,21 +114,25 @@ import Testing
   }
 
   @Test(
-    arguments: [
-      [.machineLost, .machineLost], [.undefinedPool], [.reinstalledHost], [.failedRevert],
-      [.systemDiskLost, .tornZooKeeper], [.off, .filesDeleted], [.hostFull],
-      [.addedMasters, .powerCut],
-    ] as [[Incident.Kind]])
+    arguments: TestSize.every(
+      4,
+      of: [
+        [.machineLost, .machineLost], [.undefinedPool], [.reinstalledHost], [.failedRevert],
+        [.systemDiskLost, .tornZooKeeper], [.off, .filesDeleted], [.hostFull],
+        [.addedMasters, .powerCut],
+      ] as [[Incident.Kind]]))
   func followingTheAdviceThatUpPrintsRecoversTheClusterFromFailures(of kinds: [Incident.Kind]) {
     let log = Trial(moves: incidents(kinds)).expectNoViolation()
     #expect(log.count { $0.hasPrefix("# ") } == kinds.count)
   }
 
   @Test(
-    arguments: [
-      [.tornZooKeeper, .off], [.lostLog, .lostLog, .off], [.clock, .paused],
-      [.clock, .clock, .clock],
-    ] as [[Incident.Kind]])
+    arguments: TestSize.every(
+      4,
+      of: [
+        [.tornZooKeeper, .off], [.lostLog, .lostLog, .off], [.clock, .paused],
+        [.clock, .clock, .clock],
+      ] as [[Incident.Kind]]))
   func oneAutomaticRepairFixesSeveralSimultaneousFailures(_ kinds: [Incident.Kind]) {
     let log = Trial(moves: incidents(kinds), goal: "repair --auto").expectNoViolation()
     #expect(
@@ -156,7 +160,7 @@ import Testing
   }
 
   /// Seeds whose sequences once left an agent drained, hid a kept disk, or blamed the network.
-  @Test(arguments: [156, 187, 980, 1572, 1784, 1816])
+  @Test(arguments: TestSize.sample([156, 187, 980, 1572, 1784, 1816]))
   func sequenceThatOnceBrokeARuleKeepsAll(seed: Int) {
     noSequenceOfMovesSurprisesTheOperator(seed: seed)
   }
@@ -185,7 +189,7 @@ import Testing
     (360, "halfInstalled m2, serviceDown m1"),
   ]
 
-  @Test(arguments: TestSize.every(6, of: regressions))
+  @Test(arguments: TestSize.every(20, of: regressions))
   func adviceRecoversFromIncidentsThatOnceLedToADeadEnd(seed: Int, incidents: String) throws {
     let spec = Self.topologies[seed % 4].spec
     let all = try incidents.split(separator: ", ").map { text in

@@ -24,7 +24,7 @@ import Testing
     return team
   }
 
-  @Test(arguments: 1...UInt64(TestSize.seeds(default: 2)))
+  @Test(arguments: 1...UInt64(TestSize.seeds(default: 1)))
   func onlyTheRightKeysLogInAfterEachCommandOfARandomSequence(seed: UInt64) throws {
     try play(RandomTeam.moves(seed: seed, count: 20) + [.up], seed: seed)
   }
@@ -42,7 +42,7 @@ import Testing
     ])
   }
 
-  @Test(arguments: [true, false], [true, false])
+  @Test(arguments: TestSize.sample([true, false]), [true, false])
   func diskFromBeforeAnAdoptionNeverReturnsWithRevokedKeys(isSnapshot: Bool, passesIdentity: Bool)
     throws
   {

@@ -16,10 +16,6 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
   private static let cpuSlots = AsyncSemaphore(processors)
   /// The slots for I/O tests. The upper bound keeps them within 1,024 file descriptors.
   private static let ioSlots = AsyncSemaphore(min(3 * processors, 12))
-  /// Whether to print test durations. Those of Swift Testing include the wait for a slot.
-  private static let printsTimes =
-    ProcessInfo.processInfo.environment["DCOSFORGE_TEST_TIMES"] != nil
-  private static let hasSlot = TaskLocal(wrappedValue: false)
 
   let workload: Workload
 
@@ -39,19 +35,14 @@ struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
     for test: Test, testCase: Test.Case?,
     performing function: @concurrent @Sendable () async throws -> Void
   ) async throws {
-    if Self.hasSlot.get() { return try await function() }
+    if TestCost.current.get() != nil { return try await function() }
     let slots = workload == .cpu ? Self.cpuSlots : Self.ioSlots
     await slots.wait()
-    let start = ContinuousClock.now
-    defer {
-      slots.signal()
-      if Self.printsTimes {
-        let name = test.id.nameComponents.joined(separator: ".")
-        print("time: \(Int(start.duration(to: .now) / .milliseconds(1))) ms \(workload) \(name)")
-      }
-    }
-    try await Self.hasSlot.withValue(true) {
-      try await withTaskExecutorPreference(workload == .cpu ? OvercommitExecutor.shared : nil) {
+    defer { slots.signal() }
+    let cost = TestCost(of: test.id.nameComponents.joined(separator: "."))
+    defer { cost.addEndedPrograms() }
+    try await TestCost.current.withValue(cost) {
+      try await withTaskExecutorPreference(workload == .cpu ? OvercommitExecutor(cost) : nil) {
         // Test cases that share a slot run one at a time.
         try await ParallelizationTrait.serialized.provideScope(
           for: test, testCase: testCase, performing: function)
@@ -94,13 +85,16 @@ private final class AsyncSemaphore: @unchecked Sendable {
 
 /// An executor that keeps long computations off the cooperative pool, where they delay all timers.
 private final class OvercommitExecutor: TaskExecutor {
-  static let shared = OvercommitExecutor()
+  private let cost: TestCost
+
+  init(_ cost: TestCost) { self.cost = cost }
 
   func enqueue(_ job: consuming ExecutorJob) {
     let job = UnownedJob(job)
     // Unlike a global queue, a serial one gets a thread even when all processors are busy.
     DispatchQueue(label: "test").async {
-      unsafe job.runSynchronously(on: self.asUnownedTaskExecutor())
+      self.cost.add(
+        processorSeconds { unsafe job.runSynchronously(on: self.asUnownedTaskExecutor()) })
     }
   }
 }

@@ -7,6 +7,9 @@ enum TestSize {
   /// Whether to use large inputs and timing assertions, which need an idle machine.
   static let isLarge = environment["DCOSFORGE_TEST_LARGE"] != nil
 
+  /// Whether to try every row of each table.
+  static let isWhole = isLarge || environment["DCOSFORGE_SEEDS"] != nil
+
   /// Whether to run every scenario instead of a sample.
   static let isExhaustive = environment["DCOSFORGE_EXHAUSTIVE"] != nil
 
@@ -17,18 +20,25 @@ enum TestSize {
     environment["DCOSFORGE_SEEDS"].flatMap { Int($0) } ?? count
   }
 
-  /// Returns an evenly spaced sample, of one point unless `DCOSFORGE_SEEDS` asks for more.
+  /// Returns the middle point, or as many evenly spaced ones as `DCOSFORGE_SEEDS` asks for.
   static func sample<Point>(_ points: some Sequence<Point>) -> [Point] {
     let all = Array(points)
     let count = min(all.count, seeds(default: 1))
     return (0..<count).map { all[(2 * $0 + 1) * all.count / (2 * count)] }
   }
 
-  /// Returns every nth row, or all rows if `DCOSFORGE_SEEDS` or `DCOSFORGE_TEST_LARGE` is set.
+  /// Returns every nth row, or all rows of a whole run.
   static func every<Row>(_ nth: Int, of rows: some Sequence<Row>) -> [Row] {
-    guard !isLarge, environment["DCOSFORGE_SEEDS"] == nil else { return Array(rows) }
-    return rows.enumerated().filter { $0.offset.isMultiple(of: nth) }.map(\.element)
+    rows.enumerated().filter { $0.offset.isMultiple(of: step(nth)) }.map(\.element)
   }
+
+  /// Returns the few rows that stand for the others, or all rows of a whole run.
+  static func only<Row>(_ few: [Row], of rows: some Sequence<Row>) -> [Row] {
+    isWhole ? Array(rows) : few
+  }
+
+  /// Returns the distance between the points of a sweep that finds its own end.
+  static func step(_ distance: Int) -> Int { isWhole ? 1 : distance }
 
   static func fuzzInputs(default count: Int) -> Int {
     environment["DCOSFORGE_FUZZ"].flatMap { Int($0) } ?? count

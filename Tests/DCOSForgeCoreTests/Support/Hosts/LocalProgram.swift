@@ -3,6 +3,7 @@ import Subprocess
 import SystemPackage
 
 @testable import ForgeModel
+@testable import ForgeTestBasics
 
 /// Helpers that run local programs. They avoid Foundation's `Process`, which serves all children
 /// from one thread that blocks forever once a daemon such as sshd closes its inherited descriptors.
@@ -17,6 +18,7 @@ enum LocalProgram {
       input: .fileDescriptor(try file(holding: input), closeAfterSpawningProcess: true),
       // The output is collected as bytes because `.string` decodes byte by byte in a debug build.
       output: .bytes(limit: 90 << 20), error: .bytes(limit: 8 << 20))
+    TestCost.current.get()?.addEndedPrograms()
     let status: CommandResult.Status =
       switch result.terminationStatus {
       case .exited(let code): .exited(code)

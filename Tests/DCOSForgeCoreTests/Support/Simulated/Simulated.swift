@@ -25,7 +25,7 @@ enum Simulated {
   static let outputs = OutputCache()
 
   /// The number of seeds, or of moments at which to kill a run, that a test tries.
-  static let seeds = TestSize.seeds(default: 2)
+  static let seeds = TestSize.seeds(default: 1)
 
   @discardableResult
   static func up(
