@@ -17,7 +17,8 @@ SWIFT_TEST = Tests/run
 OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimized
 # The tables that `swift test` only samples, and that every change must pass in full: what earlier
 # releases stored, the command line, and DC/OS's verdicts on configurations.
-TABLES = [.](StoredFormat|InterruptedRun|AdvisedOptions|CommandPage|Remedy|GenconfSample)Tests
+TABLES = [.](StoredFormat|InterruptedRun|GenconfSample)Tests
+TABLES := $(TABLES)|[.](AdvisedOptions|CommandPage|Remedy|ScriptOutput)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \

@@ -15,12 +15,16 @@ is_running() { marathon "apps/$1" | json "[doc['app']['tasksRunning']]" | grep -
 last_failure() { marathon "apps/$1" | json "[doc['app']['lastTaskFailure']['message']]"; }
 nothing_deploys() { [ "$(marathon deployments)" = '[]' ]; }
 
-remove_apps() {
+remove_named_apps() {
   local id
-  for id in $(marathon apps | json "app['id'] for app in doc['apps']"); do
-    expect 0 "$id is deleted" marathon "apps$id?force=true" -X DELETE
-  done
+  for id; do expect 0 "/$id is deleted" marathon "apps/$id?force=true" -X DELETE; done
   expect 0 "no deployment is left" until_true 180 nothing_deploys
+}
+
+remove_apps() {
+  local ids
+  read -ra ids < <(marathon apps | json "app['id'][1:] for app in doc['apps']")
+  remove_named_apps "${ids[@]}"
 }
 
 # Prints "NODE CHECK STATE: EVIDENCE" for each check that is not ok, and exits as `status` does.

@@ -117,5 +117,5 @@ drain_and_undo() {
   expect 0 "the agent runs nothing" runs_nothing "${agents[0]}"
   expect 0 "drain --undo" dcosforge drain lxb001 --undo
   expect 0 "it gets the third replica" until_true 420 serves spread 3
-  remove_apps
+  remove_named_apps "${!ports[@]}"
 }

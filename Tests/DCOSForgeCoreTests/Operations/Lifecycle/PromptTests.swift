@@ -202,7 +202,8 @@ import Testing
     let undisturbed = copy()
     try undisturbed.power(.start).check()
     try #require(undisturbed.prompts.count > 20)
-    for (node, prompt, moment) in TestSize.every(40, of: undisturbed.prompts) {
+    let prompts = undisturbed.prompts
+    for (node, prompt, moment) in TestSize.only([prompts[prompts.count / 2]], of: prompts) {
       let bench = copy()
       let (spec, keys) = (bench.spec, bench.wanted.keys)
       _ = try? Simulation.run(on: bench.cluster) { cluster in

@@ -8,7 +8,7 @@ enum TestSize {
   static let isLarge = environment["DCOSFORGE_TEST_LARGE"] != nil
 
   /// Whether to try every row of each table.
-  static let isWhole = isLarge || environment["DCOSFORGE_SEEDS"] != nil
+  static let isWhole = isLarge || isExhaustive || environment["DCOSFORGE_SEEDS"] != nil
 
   /// Whether to run every scenario instead of a sample.
   static let isExhaustive = environment["DCOSFORGE_EXHAUSTIVE"] != nil
@@ -20,10 +20,10 @@ enum TestSize {
     environment["DCOSFORGE_SEEDS"].flatMap { Int($0) } ?? count
   }
 
-  /// Returns the middle point, or as many evenly spaced ones as `DCOSFORGE_SEEDS` asks for.
+  /// Returns the middle point, or for a whole run `DCOSFORGE_SEEDS` or 20 evenly spaced ones.
   static func sample<Point>(_ points: some Sequence<Point>) -> [Point] {
     let all = Array(points)
-    let count = min(all.count, seeds(default: 1))
+    let count = min(all.count, seeds(default: isWhole ? 20 : 1))
     return (0..<count).map { all[(2 * $0 + 1) * all.count / (2 * count)] }
   }
 
