@@ -28,7 +28,7 @@ let settings: [SwiftSetting] =
     .unsafeFlags(shortcuts.flatMap { ["-Xfrontend", $0] }, .when(configuration: .debug)),
   ]
 
-// Optimizing a module takes four times as long, which pays only for the loops over bytes in Support.
+// Optimizing a module takes four times as long, which pays only for Support's loops over bytes.
 // DCOSFORGE_OPTIMIZE=1 optimizes all modules, for long simulation runs.
 func optimization(of module: String) -> [SwiftSetting] {
   let flags = ["-O", "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2"]

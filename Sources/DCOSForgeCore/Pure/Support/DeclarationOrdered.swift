@@ -5,7 +5,7 @@ package protocol DeclarationOrdered: Comparable, CaseIterable, BitwiseCopyable {
 extension DeclarationOrdered {
   package static func < (one: Self, other: Self) -> Bool { one.ordinal < other.ordinal }
 
-  /// The position of the case, which is how the ABI stores it (`docs/ABI/TypeLayout.rst` in
-  /// swiftlang/swift). A search of `allCases` would compare the raw values.
+  /// The position of the case, which is how Swift stores it; `DeclarationOrderTests` checks that.
+  /// A search of `allCases` would compare the raw values.
   private var ordinal: UInt8 { unsafe unsafeBitCast(self, to: UInt8.self) }
 }
