@@ -88,9 +88,11 @@ MOVES
   printed 'no kept disks'
 }
 
+# The undo needs --force only once the new VM has DC/OS, which it gets after `mark-gone`.
 stage_marked-gone() {
   local words
-  expect 130 "a wipe is interrupted late" interrupted_wipe 'mark-gone +done' --rejoin
+  expect 130 "a wipe is interrupted late" interrupted_wipe 'install-agent +done' --rejoin
+  printed 'mark-gone +done'
   not_printed 'dcosforge wipe .*--undo'
   expect 8 "the undo is refused" dcosforge wipe $agent --undo --yes
   printed '--force'
