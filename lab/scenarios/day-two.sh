@@ -78,7 +78,7 @@ stage_stop() {
 }
 
 stage_backup() {
-  expect 0 "ZooKeeper's logs vanish on every master" dcosforge exec --role master -- \
+  expect 0 "ZooKeeper's logs vanish on every master" on 'lxzk0[1-3]' \
     'rm /var/lib/dcos/exhibitor/zookeeper/transactions/version-2/log.*'
   expect 0 "backup has them rewritten" dcosforge backup --new-snapshot "$work/backup.tar.gz"
   not_printed warning
