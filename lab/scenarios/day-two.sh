@@ -157,7 +157,7 @@ stage_resize() {
   local leader address=${agents[0]} memory disk
   emulate lxb001
   app_runs
-  leader=$(zookeeper_leader)
+  leader=$(node_name "$(mesos_leader)")
   memory=$(resources "$address" "int(agent['resources']['mem'])")
   disk=$(resources "$address" "int(agent['resources']['disk'])")
   set_agent 'disk: 7GiB'
@@ -174,7 +174,8 @@ stage_resize() {
   printed "drains 1 task: $app"
   expect 0 "up resizes" dcosforge up -o json
   grep '"step-finished"' "$work/out" | cut -c 1-260
-  expect 0 "the leader was the last master" test "$(finished restart | cut -d ' ' -f 3)" = "$leader"
+  expect 0 "Mesos's leader was the last master" \
+    test "$(finished restart | cut -d ' ' -f 3)" = "$leader"
   expect 0 "a master runs with its memory" virsh dominfo dcos-lab-lxzk01
   printed "^Max memory: +$((1152 * 1024)) KiB"
   expect 0 "Mesos has less memory" \
