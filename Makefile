@@ -42,6 +42,7 @@ LAB_RUN = DCOSFORGE=.build/$(CONFIG)/dcosforge lab/run
 
 # The commit that `dcosforge --version` prints. A source archive has it in Commit.c instead.
 COMMIT = $(shell git describe --always --dirty --exclude='*' --abbrev=12 2>/dev/null)
+RELEASE_BUILD = DCOSFORGE_COMMIT="$(COMMIT)" swift build -c release --static-swift-stdlib
 
 # $(call install,PACKAGES): installs and lists the Debian packages that are missing, if any.
 install = @lab/lib/install-packages $(1)
@@ -53,7 +54,7 @@ help: ## list these commands
 		column -t -s '|'
 
 .PHONY: up
-up: lab-check ## bring a cluster up in the lab: seven nodes, or three with LAB=tiny
+up: lab-check ## bring a cluster up in the lab: seven nodes, or LAB=small (five) or tiny (three)
 	@[ "$$(id -u)" = 0 ] || sudo true # asks for the password before the builds print anything
 	$(call install,$(BUILD_PACKAGES))
 	@$(MAKE) --no-print-directory --jobs=2 build lab-image
@@ -71,10 +72,7 @@ lab-check:
 .PHONY: build
 build: ## build the executable (CONFIG=debug or release)
 	$(call install,$(BUILD_PACKAGES))
-	$(if $(filter release,$(CONFIG)),DCOSFORGE_COMMIT="$(COMMIT)") \
-		swift build -c $(CONFIG) \
-		$(if $(filter release,$(CONFIG)),--static-swift-stdlib) \
-		--product dcosforge
+	$(if $(filter release,$(CONFIG)),$(RELEASE_BUILD),swift build -c $(CONFIG)) --product dcosforge
 
 .PHONY: install
 install: $(DCOSFORGE) ## install the release build under PREFIX, with completions and man pages
@@ -227,7 +225,6 @@ lab-release: lab-check ## test the DC/OS stand-in on its own, without VMs (root)
 
 # These run on the cluster of `make up`, if there is one.
 lab-faults lab-drains lab-pages: export DCOSFORGE_LAB ?= $(if $(wildcard .lab/size),.lab)
-lab-faults: STAGES = $(subst _,-,$(FAULTS))
 
 .PHONY: $(SCENARIOS:%=lab-%)
 $(SCENARIOS:%=lab-%): lab-%: lab-check build

@@ -1,4 +1,4 @@
-# `diagnose` names each injected fault, and its advice fixes it.
+# `diagnose` names each injected fault; for those of services and clocks, its advice is followed.
 #
 # Each must be named as the first cause, with its known fault and the exit code of `status`. A fault
 # that blocks SSH is undone by a job that was started on the node beforehand.
