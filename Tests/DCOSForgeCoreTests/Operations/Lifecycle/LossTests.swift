@@ -231,6 +231,16 @@ import Testing
     #expect(delegate.questions.withLock(\.self) == 1)
   }
 
+  @Test func upAtATerminalPromptsForALossThatAnUnattendedRunAccepts() throws {
+    var bench = try running(9)
+    bench.spec.nodes[2].size.memory = .gibibytes(9)
+    let plan = try bench.plan(Request())
+    try #require(!plan.needsConfirmation && !plan.losses.isEmpty)
+    let delegate = Operator {}
+    _ = try run(bench) { try await Workflow(Request(), $0, context: $1).run(delegate: delegate) }
+    #expect(delegate.questions.withLock(\.self) == 1)
+  }
+
   @Test func generalConsentCanCoverPowerOffDetachAndMarkGoneButNeverErasingData() {
     let losses = [
       Loss(.powerOff, .vm, of: Self.agent, ""), Loss(.detach, .data, of: Self.agent, ""),

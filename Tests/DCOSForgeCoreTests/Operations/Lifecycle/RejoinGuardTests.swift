@@ -121,6 +121,7 @@ import Testing
     let report = try run(
       restart, on: bench, then: masters.map { .componentFails($0, .mesosMaster) })
     #expect(report.status == .timeout && report.losses.isEmpty)
+    #expect(report.firstFailure?.summary == "not safe to restart: the masters have no quorum")
     for master in masters { bench.cluster.plant(.connectionRefused(master, times: 1000)) }
     #expect(try bench.plan(Request(restart)).refusals.map(\.category) == [.refused])
     let stop = Request.Action.power(.stop, [Self.agent])
