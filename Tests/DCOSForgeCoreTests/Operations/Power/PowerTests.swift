@@ -89,7 +89,7 @@ import Testing
       ])
   }
 
-  @Test(arguments: TestSize.every(2, of: [false, true]))
+  @Test(arguments: [false, true])
   func restartRebootsOneNodeAtATimeAndTheLeaderAfterTheOtherMasters(
     force: Bool
   ) throws {
