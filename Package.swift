@@ -105,7 +105,7 @@ let modules: [Target] = [
     ],
     resources: [.embedInCode("Shipped")]),
   module(
-    "Pure/NodeProtocol", uses: ["ForgeSupport", "ForgeModel", "ForgeDCOS", "CZlib", algorithms],
+    "Pure/NodeProtocol", uses: ["ForgeSupport", "ForgeModel", "ForgeDCOS", algorithms],
     exclude: ["Scripts"],
     plugins: ["EmbedScripts"]
   ),
@@ -155,38 +155,38 @@ let modules: [Target] = [
       "ForgeEvents", heap,
     ]),
   module(
-    "Adapters/State",
+    "Adapters/Files",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeConfiguration", "ForgeGenconf",
       "ForgeNodeProtocol", "ForgePlanning", "ForgePorts", "ForgePrograms", "ForgeKeys",
-      "ForgeEvents", "ForgeEngine", subprocess, systemPackage,
+      "ForgeEvents", "ForgeEngine", "CZlib", subprocess, systemPackage,
     ]),
   module(
     "Operations/ClusterAccess",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol", "ForgeHealth",
-      "ForgeLibvirtXML", "ForgePlanning", "ForgePorts", "ForgeEngine", "ForgeState", algorithms,
+      "ForgeLibvirtXML", "ForgePlanning", "ForgePorts", "ForgeEngine", "ForgeFiles", algorithms,
     ]),
   module(
     "Operations/Steps",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeNodeProtocol",
       "ForgeHealth", "ForgeLibvirtXML", "ForgePlanning", "ForgePorts", "ForgeKeys", "ForgeEvents",
-      "ForgeEngine", "ForgeState", "ForgeClusterAccess",
+      "ForgeEngine", "ForgeFiles", "ForgeClusterAccess",
     ]),
   module(
     "Operations/Workflows",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeConfiguration",
       "ForgeGenconf", "ForgeNodeProtocol", "ForgeHealth", "ForgePlanning", "ForgePorts",
-      "ForgePrograms", "ForgeKeys", "ForgeEvents", "ForgeSSH", "ForgeEngine", "ForgeState",
+      "ForgePrograms", "ForgeKeys", "ForgeEvents", "ForgeSSH", "ForgeEngine", "ForgeFiles",
       "ForgeClusterAccess", "ForgeSteps", subprocess, systemPackage,
     ]),
   module(
     "Simulation/Rehearsal",
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeNodeProtocol",
-      "ForgePlanning", "ForgePorts", "ForgeEvents", "ForgeWorld", "ForgeEngine", "ForgeState",
+      "ForgePlanning", "ForgePorts", "ForgeEvents", "ForgeWorld", "ForgeEngine", "ForgeFiles",
       "ForgeClusterAccess", "ForgeWorkflows",
     ]),
   module(
@@ -194,7 +194,7 @@ let modules: [Target] = [
     uses: [
       "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "ForgeConfiguration",
       "ForgeGenconf", "ForgeNodeProtocol", "ForgeHealth", "ForgePlanning", "ForgeEvents",
-      "ForgeWorld", "ForgeEngine", "ForgeState", "ForgeWorkflows", "ForgeRehearsal", systemPackage,
+      "ForgeWorld", "ForgeEngine", "ForgeFiles", "ForgeWorkflows", "ForgeRehearsal", systemPackage,
       algorithms,
     ]),
 ]
@@ -257,7 +257,7 @@ let testSupport = [
   support("Basics", uses: []),
   support("Samples", uses: ["ForgeGenconf", "ForgeHealth"]),
   support(
-    "Hosts", uses: ["ForgeState", "ForgeTestBasics", "ForgeTestSamples", subprocess, systemPackage]),
+    "Hosts", uses: ["ForgeFiles", "ForgeTestBasics", "ForgeTestSamples", subprocess, systemPackage]),
   support("Plans", uses: ["ForgePlanning", "ForgeTestSamples"]),
   support("Hypervisors", uses: ["ForgeLibvirt", "ForgeWorld", "ForgeTestSamples"]),
   support("Simulated", uses: ["ForgeReporting", "ForgeTestBasics", "ForgeTestPlans"]),
@@ -290,7 +290,7 @@ let unitTargets = [
   unitTests("Reporting", uses: ["ForgeTestHosts", "ForgeTestSimulated"]),
   unitTests("SSH", uses: ["ForgeSSH", "ForgeTestHosts"]),
   unitTests("Simulation", uses: ["ForgeTestSimulated"]),
-  unitTests("State", uses: ["ForgeTestHosts"]),
+  unitTests("Files", uses: ["ForgeTestHosts"]),
   unitTests("Steps", uses: ["ForgeTestSimulated"]),
   unitTests("Tidy", uses: ["ForgeTestBasics"]),
 ]

@@ -3,18 +3,18 @@ import PackagePlugin
 
 /// A plugin that embeds the scripts in a target's `Scripts/` directory in the executable.
 ///
-/// For example, `a-b.sh` becomes `PackageResources.a_b_sh`. SwiftPM's `embedInCode` writes an
-/// integer literal for each byte, which takes half a minute to compile.
+/// They become `embeddedScripts`, by their file names. SwiftPM's `embedInCode` writes an integer
+/// literal for each byte, which takes half a minute to compile.
 @main struct EmbedScripts: BuildToolPlugin {
   private static let generator = #"""
     exec >"$0"
-    echo 'enum PackageResources {'
+    echo 'let embeddedScripts: [String: String] = ['
     for file; do
-      echo "static let $(basename "$file" | tr .- __) = Array(########\"\"\""
+      printf '"%s": ########"""\n' "$(basename "$file")"
       cat "$file"
-      printf '\n"""%s.utf8)\n' '########'
+      printf '\n"""%s,\n' '########'
     done
-    echo '}'
+    echo ']'
     """#
 
   func createBuildCommands(context: PluginContext, target: any Target) throws -> [Command] {
@@ -23,7 +23,7 @@ import PackagePlugin
       .filter { $0.hasSuffix(".sh") || $0.hasSuffix(".py") }.sorted().map {
         directory.appending(path: $0)
       }
-    let output = context.pluginWorkDirectoryURL.appending(path: "PackageResources.swift")
+    let output = context.pluginWorkDirectoryURL.appending(path: "EmbeddedScripts.swift")
     return [
       .buildCommand(
         displayName: "Embedding the node scripts", executable: URL(filePath: "/bin/sh"),

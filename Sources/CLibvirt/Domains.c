@@ -86,17 +86,9 @@ int clv_domain_wake(virDomainPtr domain, clv_error *error) {
   return number(libvirt.virDomainPMWakeup(domain, 0), error);
 }
 
-int clv_domain_save(virDomainPtr domain, clv_error *error) {
-  return number(libvirt.virDomainManagedSave(domain, 0), error);
-}
-
 int clv_domain_discard_save(virDomainPtr domain, clv_error *error) {
   int saved = libvirt.virDomainHasManagedSaveImage(domain, 0);
   return number(saved == 1 ? libvirt.virDomainManagedSaveRemove(domain, 0) : saved, error);
-}
-
-int clv_domain_suspend(virDomainPtr domain, clv_error *error) {
-  return number(libvirt.virDomainSuspend(domain), error);
 }
 
 int clv_domain_destroy(virDomainPtr domain, clv_error *error) {

@@ -19,11 +19,11 @@
   F(virDomainGetMaxMemory) F(virDomainOpenConsole) \
   F(virDomainSetAutostart) F(virDomainUpdateDeviceFlags) F(virStorageVolResize) \
   F(virDomainListAllSnapshots) \
-  F(virDomainHasManagedSaveImage) F(virDomainManagedSave) F(virDomainManagedSaveRemove) \
+  F(virDomainHasManagedSaveImage) F(virDomainManagedSaveRemove) \
   F(virDomainPMWakeup) F(virDomainResume) F(virDomainRevertToSnapshot) F(virDomainSetMetadata) \
   F(virDomainShutdown) F(virDomainSnapshotCreateXML) F(virDomainSnapshotDelete) \
   F(virDomainSnapshotFree) F(virDomainSnapshotGetName) F(virDomainSnapshotGetXMLDesc) \
-  F(virDomainSnapshotLookupByName) F(virDomainSuspend) \
+  F(virDomainSnapshotLookupByName) \
   F(virDomainUndefineFlags) F(virEventRegisterDefaultImpl) F(virEventRunDefaultImpl) \
   F(virGetVersion) \
   F(virGetLastError) F(virGetLastErrorCode) F(virGetLastErrorDomain) F(virInitialize) \

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ForgeHealth
 import ForgeModel
 import ForgePlanning
 import ForgeSupport

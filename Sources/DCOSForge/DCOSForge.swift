@@ -1,8 +1,7 @@
 import ArgumentParser
 import CTerminal
-import ForgeEvents
+import ForgeFiles
 import ForgeModel
-import ForgeState
 import ForgeSupport
 import FoundationEssentials
 import Glibc

@@ -1,9 +1,9 @@
 import ForgeConfiguration
+import ForgeFiles
 import ForgeGenconf
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
-import ForgeState
 import ForgeWorkflows
 import FoundationEssentials
 import Glibc

@@ -1,7 +1,7 @@
 import ForgeConfiguration
+import ForgeFiles
 import ForgeGenconf
 import ForgeModel
-import ForgeState
 import FoundationEssentials
 import Glibc
 import SystemPackage

@@ -1,9 +1,9 @@
 import ForgeConfiguration
 import ForgeEngine
+import ForgeFiles
 import ForgeGenconf
 import ForgeModel
 import ForgeReporting
-import ForgeState
 
 /// The errors and warnings that `validate` finds in the cluster file and the DC/OS configuration.
 struct InputReport {

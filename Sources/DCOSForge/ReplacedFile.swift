@@ -1,6 +1,6 @@
+import ForgeFiles
 import ForgeModel
 import ForgeRedaction
-import ForgeState
 import FoundationEssentials
 
 /// Writes a local file atomically, and keeps a numbered copy of any different contents. A new file

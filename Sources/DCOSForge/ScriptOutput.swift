@@ -1,7 +1,6 @@
 import ForgeEngine
 import ForgeEvents
 import ForgeModel
-import ForgePorts
 import ForgeRedaction
 import ForgeSupport
 

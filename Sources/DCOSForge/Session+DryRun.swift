@@ -1,12 +1,11 @@
 import ArgumentParser
 import ForgeClusterAccess
 import ForgeEngine
+import ForgeFiles
 import ForgeModel
 import ForgePlanning
 import ForgePorts
 import ForgeReporting
-import ForgeState
-import ForgeSupport
 import ForgeWorkflows
 
 struct DryRun: ParsableArguments {
@@ -69,17 +68,7 @@ extension Session {
 
   /// Prints the plan, and throws an exit code if it is refused, is incomplete or has changes.
   func show(_ plan: Plan, of command: String, as output: OutputFormat) throws {
-    let estimate = estimate(plan)
-    switch output {
-    case .text:
-      var lines = PlanText(spec, plan, of: command).lines
-      if let estimate, plan.refusals.isEmpty { lines.append(estimate.text) }
-      Console.standard.printResult(lines.joined(separator: "\n"))
-    case .json:
-      var record = PlanRecord(spec, plan)
-      record.estimate = estimate.map(PlanRecord.Estimate.init)
-      Console.standard.printDocument(record)
-    }
+    try output.print(PlanResult(spec, plan, of: command, estimate: estimate(plan)))
     if !plan.refusals.isEmpty { throw ExitCode(ExitStatus.refused.rawValue) }
     if !plan.unseen.isEmpty || plan.skipped != nil {
       throw ExitCode(ExitStatus.unreachable.rawValue)

@@ -1,9 +1,9 @@
 import ForgeEvents
+import ForgeFiles
 import ForgeHealth
 import ForgeModel
 import ForgePlanning
 import ForgeRedaction
-import ForgeState
 import ForgeWorkflows
 
 extension Session {

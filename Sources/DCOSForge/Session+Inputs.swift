@@ -1,9 +1,9 @@
 import ForgeEngine
+import ForgeFiles
 import ForgeGenconf
 import ForgeModel
 import ForgePlanning
 import ForgePorts
-import ForgeState
 import FoundationEssentials
 
 extension Session {

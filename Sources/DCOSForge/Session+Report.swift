@@ -1,11 +1,10 @@
 import ForgeEngine
+import ForgeFiles
 import ForgeHealth
 import ForgeKeys
 import ForgeModel
 import ForgePlanning
-import ForgePorts
 import ForgeReporting
-import ForgeState
 import ForgeWorkflows
 
 extension Session {

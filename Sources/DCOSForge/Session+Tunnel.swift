@@ -1,9 +1,9 @@
 import ForgeClusterAccess
 import ForgeEngine
+import ForgeFiles
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
-import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 import Glibc

@@ -1,9 +1,9 @@
 import ForgeClusterAccess
 import ForgeEngine
+import ForgeFiles
 import ForgeModel
 import ForgePlanning
 import ForgePorts
-import ForgeState
 
 extension Session {
   /// Runs `body`. Warns of unfinished wipes before it, and afterward of any new or changed ones.

@@ -2,13 +2,13 @@ import ArgumentParser
 import ForgeClusterAccess
 import ForgeEngine
 import ForgeEvents
+import ForgeFiles
 import ForgeKeys
 import ForgeLibvirt
 import ForgeModel
 import ForgePlanning
 import ForgePorts
 import ForgeSSH
-import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 import FoundationEssentials

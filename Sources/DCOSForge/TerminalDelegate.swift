@@ -1,11 +1,9 @@
-import ForgeClusterAccess
 import ForgeEngine
+import ForgeFiles
 import ForgeHealth
 import ForgeModel
 import ForgePlanning
 import ForgeReporting
-import ForgeSSH
-import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 
@@ -23,7 +21,7 @@ struct TerminalDelegate: RunDelegate {
   var canConfirm: Bool { confirmation.yes || Console.standard.isInteractive }
 
   func showRefusals(of plan: Plan) {
-    let lines = PlanText(session.spec, plan).refusalLines
+    let lines = PlanResult(session.spec, plan).refusalLines
     Console.standard.printNote(TerminalText(lines.joined(separator: "\n")))
   }
 
@@ -32,7 +30,7 @@ struct TerminalDelegate: RunDelegate {
   }
 
   func show(_ apps: [AppOutlook]) {
-    Console.standard.printNote(PlanText.lines(stayingUp: apps).joined(separator: "\n"))
+    Console.standard.printNote(PlanResult.lines(stayingUp: apps).joined(separator: "\n"))
   }
 
   func showUndoContinues() {

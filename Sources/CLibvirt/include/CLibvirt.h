@@ -182,8 +182,6 @@ CLV_CHECKED int clv_domain_start(virDomainPtr domain, clv_error *error);
 CLV_CHECKED int clv_domain_console(virDomainPtr domain, virStreamPtr stream, clv_error *error);
 CLV_CHECKED int clv_domain_resume(virDomainPtr domain, clv_error *error);
 CLV_CHECKED int clv_domain_wake(virDomainPtr domain, clv_error *error);
-CLV_CHECKED int clv_domain_suspend(virDomainPtr domain, clv_error *error);
-CLV_CHECKED int clv_domain_save(virDomainPtr domain, clv_error *error);
 CLV_CHECKED int clv_domain_discard_save(virDomainPtr domain, clv_error *error);
 CLV_CHECKED int clv_domain_destroy(virDomainPtr domain, clv_error *error);
 /// Asks the guest to power off, and does not wait for it.

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ForgeConfiguration
+import ForgeFiles
 import ForgeModel
-import ForgeState
 import ForgeSupport
 import FoundationEssentials
 

@@ -1,10 +1,10 @@
 import ArgumentParser
 import ForgeConfiguration
 import ForgeEvents
+import ForgeFiles
 import ForgeGenconf
 import ForgeModel
 import ForgeReporting
-import ForgeState
 import ForgeWorld
 import FoundationEssentials
 

@@ -1,7 +1,5 @@
 import ArgumentParser
-import ForgeEvents
 import ForgeModel
-import ForgeNodeProtocol
 import ForgeSupport
 
 /// The `-c` and `--state-dir` options of this command line, which suggested commands repeat.

@@ -1,8 +1,23 @@
 import ArgumentParser
+import ForgeReporting
+import ForgeSupport
 
 enum OutputFormat: String, CaseIterable, ExpressibleByArgument {
   case text
   case json
+
+  /// Prints a result. One that `isOneOfMany` takes a single line of JSON, and is not held back.
+  func print(_ result: some PrintedResult, isOneOfMany: Bool = false) throws {
+    let console = Console.standard
+    switch self {
+    case .text where result.isData: console.printData(result.lines.joined(separator: "\n"))
+    case .text:
+      console.printResult(result.lines.joined(separator: "\n"))
+      console.printNote(result.notes.joined(separator: "\n"))
+    case .json where isOneOfMany: console.printData(try result.record.lineJSON())
+    case .json: console.printDocument(result.record)
+    }
+  }
 }
 
 struct OutputOptions: ParsableArguments {

@@ -2,7 +2,6 @@ import ArgumentParser
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
-import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 

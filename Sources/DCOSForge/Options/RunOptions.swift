@@ -1,5 +1,4 @@
 import ArgumentParser
-import ForgeEngine
 import ForgeModel
 import ForgePlanning
 

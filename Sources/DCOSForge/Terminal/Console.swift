@@ -1,5 +1,4 @@
 import Dispatch
-import ForgeEvents
 import ForgeModel
 import ForgeRedaction
 import ForgeReporting

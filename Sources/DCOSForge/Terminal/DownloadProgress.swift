@@ -1,5 +1,4 @@
 import CTerminal
-import ForgeModel
 import ForgePorts
 import ForgeReporting
 import ForgeSupport

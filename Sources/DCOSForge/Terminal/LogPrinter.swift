@@ -1,5 +1,4 @@
 import CTerminal
-import ForgeEvents
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting

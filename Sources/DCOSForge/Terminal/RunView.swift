@@ -1,11 +1,9 @@
 import ForgeEngine
 import ForgeEvents
+import ForgeFiles
 import ForgeKeys
-import ForgeModel
 import ForgePlanning
-import ForgePorts
 import ForgeReporting
-import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 
@@ -72,7 +70,7 @@ struct RunView {
   private func show(_ plan: Plan) {
     guard !isJSON else { return }
     let estimate = session.estimate(plan)
-    let text = PlanText(session.spec, plan, of: command?.rawValue ?? "")
+    let text = PlanResult(session.spec, plan, of: command?.rawValue ?? "")
     let summary = [text.summary] + (estimate.map { [$0.text] } ?? [])
     showWarnings(of: plan)
     if printsResult { Console.standard.printNote(summary.joined(separator: "\n")) }

@@ -121,7 +121,7 @@ extension ClusterLeaseTests {
         _ = try await other.pools()
       case "node":
         _ = try await NodeConnections(wanted.spec, keys: wanted.keys, shell: cluster.shell)
-          .run(.clock, on: wanted.spec.nodes[0], timeout: .seconds(5))
+          .result(of: .shell("true"), on: wanted.spec.nodes[0], timeout: .seconds(5))
       default:
         let plan = Plan(ordering: [first], refusals: [], warnings: [])
         _ = await Engine.run(

@@ -2,9 +2,9 @@ import Foundation
 import Testing
 
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 

@@ -3,9 +3,9 @@ import Foundation
 import Testing
 
 @testable import ForgeConfiguration
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
@@ -44,21 +44,19 @@ import Testing
     }
   }
 
-  /// A user's script may run `init` again before each `up`, so the inputs to DC/OS's configuration
-  /// generator must not depend on which version of `init` wrote the files.
-  @Test func genconfFromInitIsEquivalentToTheFilesThatOlderReleasesWrote() async throws {
+  @Test func genconfFromInitHasNoAddressesAndIsEquivalentToTheExampleFiles() async throws {
     try await Executable.inDirectory { tool in
-      _ = try await tool.run("init", "--name", "north", "--cidr", "10.2.0.0/24")
+      _ = try await tool.run("init")
       let written = try tool.read("genconf/cluster.yaml") + tool.read("genconf/ip-detect")
-      #expect(!written.contains(/north|dcos_gsi|10\.\d/))
+      #expect(!written.contains(/dcos_gsi|10\.\d/))
       var spec = try #require(readClusterFile(try tool.read("dcosforge.yaml")).cluster)
       spec.dcos.genconf = tool.directory.appending(path: "genconf").path
-      let old = ShippedGenconf.files(for: spec).map(\.bytes)
+      let old = ShippedGenconf.files.map(\.bytes)
       let inputs = [
         try GenconfDirectory.filled(for: spec),
         GenconfFiles(config: old[0], ipDetect: String(decoding: old[1], as: UTF8.self)),
       ].map { GenerationInputs(spec.dcos.version, installer: nil, $0) }
-      #expect(inputs[0] == inputs[1] && spec.network.name == "dcosforge-north")
+      #expect(inputs[0] == inputs[1])
     }
   }
 

@@ -4,6 +4,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeTestHypervisors
+@testable import ForgeTestSimulated
 @testable import ForgeWorld
 
 /// Tests that every back end reports the same state after a change with `virsh`.
@@ -26,9 +27,7 @@ extension HypervisorContractTests {
         try await world.hypervisor.startDomain(uuid: uuid)
         #expect(try await world.record(uuid)?.state == .running)
         simulate(.save, uuid, in: world)
-        try await (world.hypervisor as? LibvirtHypervisor)?.perform("save", on: uuid) {
-          try $0.domain(uuid: uuid)?.save() ?? ()
-        }
+        try await (world.hypervisor as? LibvirtHypervisor)?.call("virDomainManagedSave", on: uuid)
         #expect(try await world.record(uuid)?.state == .saved)
       }
       try await world.hypervisor.destroyDomain(uuid: uuid)

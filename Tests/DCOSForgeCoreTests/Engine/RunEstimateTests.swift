@@ -94,7 +94,7 @@ import Testing
   func estimateTextUsesSecondsOrMinutesDependingOnDuration(_ minutes: Int, _ words: String) throws {
     let kind = StepKind.installAgent
     let step = PlannedStep(
-      .unplanned(StepID(kind, Samples.name("lxb001"))), reason: "", limit: .seconds(9))
+      .plain(StepID(kind, Samples.name("lxb001"))), reason: "", limit: .seconds(9))
     let record = StepRecord(
       step: step, outcome: .changed(""), started: .zero, ended: .seconds(60 * minutes))
     let estimate = RunEstimate(Plan(steps: [step]), of: Samples.spec, from: [[record]])

@@ -8,7 +8,7 @@ import Testing
 
 @Suite(.limited(.cpu)) struct SchedulerTests {
   private func step(_ id: StepID, requires: [StepID] = [], after: [StepID] = []) -> PlannedStep {
-    PlannedStep(.unplanned(id), reason: "", requires: requires, after: after, limit: .seconds(1))
+    PlannedStep(.plain(id), reason: "", requires: requires, after: after, limit: .seconds(1))
   }
 
   private let a = StepID(.network)

@@ -62,7 +62,7 @@ import Testing
       cluster.log(KnownFaultTests.master, unit: "dcos-marathon.service", "password=hunter2 refused")
       return await KnownFaultTests.diagnosis(of: cluster)
     }.value
-    let text = DiagnosisText(Samples.spec, diagnosis).lines.joined(separator: "\n")
+    let text = DiagnosisResult(Samples.spec, diagnosis, at: 0).lines.joined(separator: "\n")
     #expect(text.contains(Redaction.placeholder) && !text.contains("hunter2"), "\(text)")
   }
 }

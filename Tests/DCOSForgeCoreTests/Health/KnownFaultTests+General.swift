@@ -420,7 +420,8 @@ extension KnownFaultTests {
     (
       "cloud-init",
       thrown {
-        _ = try CloudInitReport(CommandResult(status: .exited(1)), on: Samples.spec.nodes[4])
+        _ = try CloudInitRequest(for: Samples.spec.nodes[4]).report(
+          of: CommandResult(status: .exited(1)), on: Samples.spec.nodes[4].name)
       }
     ),
   ]
@@ -436,7 +437,7 @@ extension KnownFaultTests {
   private static func install(_ state: String) -> FaultInjection {
     let text = InstallReport.text(.init(state: state, dcos: "absent", roles: ""))
     let result = CommandResult(status: .exited(0), standardOutput: text)
-    return thrown { _ = try InstallReport(result, for: installation, on: agent) }
+    return thrown { _ = try InstallRequest(installation).report(of: result, on: agent) }
   }
 
   private static func preflight(_ check: String, _ detail: String) -> ForgeError {

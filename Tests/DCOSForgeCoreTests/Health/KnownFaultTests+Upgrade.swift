@@ -79,9 +79,8 @@ extension KnownFaultTests {
     let text = InstallReport.text(
       .init(state: "failed", status: 1, dcos: "installing", roles: "slave", journal: line))
     do throws(ForgeError) {
-      _ = try InstallReport(
-        CommandResult(status: .exited(0), standardOutput: text),
-        for: Samples.installation(), on: Samples.name("lxb001"))
+      _ = try InstallRequest(Samples.installation()).report(
+        of: CommandResult(status: .exited(0), standardOutput: text), on: Samples.name("lxb001"))
       return .error(ForgeError(.internalFault, "no failure"))
     } catch { return .error(error) }
   }

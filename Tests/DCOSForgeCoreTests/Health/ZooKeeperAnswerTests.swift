@@ -78,7 +78,7 @@ import Testing
     #expect(reading.observer == Samples.address("10.1.1.49"))
     #expect(reading.servers[Samples.address("10.1.1.49")]?.mode == .follower)
     #expect(reading.exhibitor == .failed("not queried"))
-    expectError(.step, "reading the quorum was interrupted") {
+    expectError(.step, "was interrupted") {
       try QuorumReport(
         CommandResult(status: .exited(0), standardOutput: lines), on: Samples.name("lxzk01"))
     }

@@ -66,9 +66,7 @@ import Testing
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}
     let domain = try await definition(world)
     try await hypervisor.startDomain(uuid: domain.uuid)
-    try await hypervisor.perform("suspend", on: "it") {
-      try $0.domain(uuid: domain.uuid)?.suspend()
-    }
+    try await hypervisor.call("virDomainSuspend", on: domain.uuid)
     #expect(try await world.record(domain.uuid)?.state == .paused)
     try await hypervisor.startDomain(uuid: domain.uuid)
     #expect(try await world.record(domain.uuid)?.state == .running)

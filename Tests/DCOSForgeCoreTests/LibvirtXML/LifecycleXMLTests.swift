@@ -24,7 +24,7 @@ import Testing
     let metadata = try read(
       "drained-since='2024-01-01T09:30:00Z' drain-reason='&lt;a&gt; &amp; \"b\"' patched='ab12 7'")
     #expect(metadata.drain == DrainRecord(since: "2024-01-01T09:30:00Z", reason: "<a> & \"b\""))
-    #expect(metadata.patch == PatchRecord(digest: "ab12", time: 7, isDone: true))
+    #expect(metadata.lifecycle.patch == PatchRecord(digest: "ab12", time: 7, isDone: true))
     #expect(DomainXML.metadata(in: DomainXML.metadataXML(metadata)) == metadata)
   }
 

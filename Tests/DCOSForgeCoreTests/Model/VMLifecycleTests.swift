@@ -7,15 +7,18 @@ import Testing
 @Suite struct VMLifecycleTests {
   private typealias Event = VMLifecycle.Event
 
+  private static let drain = DrainRecord(since: "then", reason: "", isFinished: false)
+  private static let patch = PatchRecord(digest: "ab", time: 1, isDone: false)
   private static let events: [Event] = [
     .loggedIn, .installerStarted, .installed, .quorumVerified, .trialDue, .trialPassed, .healthy,
     .resized, .rejoined, .disksGrown, .disksSetUp, .drained, .reactivated, .markedGone,
     .volumesListed(owners: ["/db"]), .replacementAgreed(.init(), volumeOwners: nil),
-    .replacementCanceled, .reimageAgreed(dataDisks: ["all"], savesCheckpoint: true),
-    .reimageAgreed(dataDisks: ["all"], savesCheckpoint: false), .checkpointSaved,
-    .systemDiskReplaced, .recovered, .checkpointDiscarded, .reimageCanceled,
+    .replacementCanceled, .systemDiskWipeAgreed(dataDisks: ["all"], savesCheckpoint: true),
+    .systemDiskWipeAgreed(dataDisks: ["all"], savesCheckpoint: false), .checkpointSaved,
+    .systemDiskReplaced, .recovered, .checkpointDiscarded, .systemDiskWipeCanceled,
     .restoreBegun(snapshot: "a"), .restoreAbandoned(snapshot: "a"),
-    .restoreAbandoned(snapshot: "b"), .superseded,
+    .restoreAbandoned(snapshot: "b"), .superseded, .keptOut(drain), .emptied, .takenBack,
+    .patchBegun(patch), .patched, .patchEnded, .hostKeyOffered(line: "next"), .hostKeySettled,
   ]
 
   /// One row of the table. A letter stands for a stage, and `x` for an event that is not allowed.
@@ -23,7 +26,7 @@ import Testing
     /// The result for `b`uildingLayer, `f`irstBoot, in`s`talling, `i`nstalled and s`u`perseded.
     var setup = "bfsix"
     /// The result for no reimage, `a`greed, `e`rasing and `r`ecovering.
-    var reimage = "-aer"
+    var systemDiskWipe = "-aer"
     /// The result for no work on the disks, `s`etUp and `r`eplaceLost.
     var disks = "-sr"
     /// The result without and with a `r`eplacement.
@@ -52,24 +55,29 @@ import Testing
     case .drained: Row(sets: [.reactivation])
     case .reactivated: Row(clears: [.reactivation])
     case .markedGone: Row(sets: [.gone], clears: [.reactivation])
-    case .volumesListed: Row()
+    case .takenBack: Row(sets: [.reactivation])
+    case .volumesListed, .keptOut, .emptied, .patchBegun, .patched, .patchEnded, .hostKeyOffered,
+      .hostKeySettled:
+      Row()
     case .replacementAgreed: Row(replacement: "rr")
     case .replacementCanceled: Row(replacement: "--")
-    case .reimageAgreed(_, true): Row(setup: "xfsix", reimage: "aaea", replacement: "--")
-    case .reimageAgreed(_, false): Row(setup: "xfsix", reimage: "eeee", replacement: "--")
-    case .checkpointSaved: Row(reimage: "xeex")
+    case .systemDiskWipeAgreed(_, true):
+      Row(setup: "xfsix", systemDiskWipe: "aaea", replacement: "--")
+    case .systemDiskWipeAgreed(_, false):
+      Row(setup: "xfsix", systemDiskWipe: "eeee", replacement: "--")
+    case .checkpointSaved: Row(systemDiskWipe: "xeex")
     case .systemDiskReplaced:
       Row(
-        setup: "xfffx", reimage: "xxrr", disks: "ssr", replacement: "--", snapshot: "--",
+        setup: "xfffx", systemDiskWipe: "xxrr", disks: "ssr", replacement: "--", snapshot: "--",
         clears: all.subtracting([.blank, .quorum, .rejoin]))
-    case .recovered: Row(reimage: "-xx-")
-    case .checkpointDiscarded: Row(reimage: "-aax")
-    case .reimageCanceled: Row(reimage: "--xx")
+    case .recovered: Row(systemDiskWipe: "-xx-")
+    case .checkpointDiscarded: Row(systemDiskWipe: "-aax")
+    case .systemDiskWipeCanceled: Row(systemDiskWipe: "--xx")
     case .restoreBegun: Row(snapshot: "aa")
     case .restoreAbandoned(let name): Row(snapshot: name == "a" ? "--" : "-a")
     case .superseded:
       Row(
-        setup: "xxuuu", reimage: "----", disks: "---", replacement: "--",
+        setup: "xxuuu", systemDiskWipe: "----", disks: "---", replacement: "--",
         clears: all.subtracting([.quorum]))
     }
   }
@@ -78,10 +86,12 @@ import Testing
     let setups: [VMLifecycle.Setup: Character] = [
       .buildingLayer: "b", .firstBoot: "f", .installing: "s", .installed: "i", .superseded: "u",
     ]
-    let stages: [VMLifecycle.Reimage?: Character] = [.agreed: "a", .erasing: "e", .recovering: "r"]
+    let stages: [VMLifecycle.SystemDiskWipe?: Character] = [
+      .agreed: "a", .erasing: "e", .recovering: "r",
+    ]
     let work: [VMLifecycle.DiskWork?: Character] = [.setUp: "s", .replaceLost: "r"]
     return [
-      setups[state.setup], stages[state.reimage], work[state.disks],
+      setups[state.setup], stages[state.systemDiskWipe], work[state.disks],
       state.replacement.map { _ in "r" }, state.awaitedSnapshot?.first,
     ].map { $0 ?? "-" }
   }
@@ -91,7 +101,7 @@ import Testing
     let row = row(event)
     let columns = zip(
       ["bfsiu", "-aer", "-sr", "-r", "-a"],
-      [row.setup, row.reimage, row.disks, row.replacement, row.snapshot]
+      [row.setup, row.systemDiskWipe, row.disks, row.replacement, row.snapshot]
     ).map { Dictionary(uniqueKeysWithValues: zip($0, $1)) }
     let wrong = Samples.lifecycles.first { state in
       let expected = zip(letters(of: state), columns).compactMap { $1[$0] }
@@ -106,7 +116,8 @@ import Testing
   private func eventLeadsOnlyToStatesThatCanBeStoredAndMayBeRepeated(_ event: Event) {
     let wrong = Samples.lifecycles.compactMap { $0.applying(event) }.first { next in
       let stored = VMLifecycle(
-        next.setup, reimage: next.reimage, replacement: next.replacement, disks: next.disks,
+        next.setup, systemDiskWipe: next.systemDiskWipe, replacement: next.replacement,
+        disks: next.disks,
         marks: next.marks)
       return stored == nil || next.applying(event) != next
     }
@@ -118,17 +129,56 @@ import Testing
   private func dataDisksStayProtectedUntilTheirSetUpAndTheReimageHaveEnded(_ event: Event) {
     let wrong = Samples.lifecycles.first { state in
       guard let next = state.applying(event) else { return false }
-      guard next.disks != nil || next.reimage != nil else { return next.keptSerials != [] }
-      if case .reimageAgreed = event, state.disks == nil { return next.keptSerials != ["all"] }
+      guard next.disks != nil || next.systemDiskWipe != nil else { return next.keptSerials != [] }
+      if case .systemDiskWipeAgreed = event, state.disks == nil {
+        return next.keptSerials != ["all"]
+      }
       return next.keptSerials != state.keptSerials
     }
     #expect(wrong == nil)
   }
 
+  private static var busy: VMMetadata {
+    var metadata = Self.blank
+    metadata.reset(systemDiskWipe: .erasing)
+    for event in [Event.keptOut(drain), .patchBegun(patch), .hostKeyOffered(line: "next")] {
+      metadata.record(event)
+    }
+    (metadata.agentID, metadata.replacedDisk, metadata.userKeys) = ("S1", "old", ["key"])
+    metadata.parts = [.hostKey: "old", .image: "old", .resolvers: "old", .memory: "old"]
+    return metadata
+  }
+
+  private static let blank = VMMetadata(
+    cluster: "c", node: Samples.name("a"), role: .agent, address: Samples.address("10.1.1.13"),
+    generation: 1, parts: [:])
+
+  @Test(arguments: events)
+  private func onlyItsOwnEventsAndTheLossOfItsDiskEndADrainAPatchOrAHostKey(_ event: Event) {
+    guard let next = Self.busy.lifecycle.applying(event) else { return }
+    let diskEvents = [Event.superseded, .systemDiskReplaced]
+    #expect((next.drain == nil) == [.superseded, .takenBack].contains(event))
+    #expect((next.patch == nil) == (diskEvents + [.patchEnded]).contains(event))
+    #expect((next.nextHostKey == nil) == (diskEvents + [.hostKeySettled]).contains(event))
+    #expect((next.drain?.isFinished == true) == (event == .emptied))
+    #expect((next.patch?.isDone == true) == (event == .patched))
+  }
+
+  @Test(arguments: [VMMetadata.KeptDisks.none, .data, .all])
+  func newDefinitionInheritsWhatIsOnTheDisksThatItKeeps(_ disks: VMMetadata.KeptDisks) {
+    var new = Self.blank
+    new.parts = Self.busy.parts.mapValues { _ in "new" }
+    new.inherit(from: Self.busy, keeping: disks)
+    #expect(new.drain == Self.drain && new.lifecycle.patch == nil && new.parts[.memory] == "new")
+    #expect([new.agentID, new.replacedDisk] == (disks == .none ? [nil, nil] : ["S1", "old"]))
+    let onSystemDisk = [MachinePart.hostKey, .image, .resolvers].map { new.parts[$0] }
+    #expect(Set(onSystemDisk) == [disks == .all ? "old" : "new"])
+    #expect(new.lifecycle.nextHostKey == (disks == .all ? "next" : nil))
+    #expect(new.userKeys == (disks == .all ? ["key"] : []))
+  }
+
   @Test func ownersOfVolumesOutlastAReplacementThatCannotListThemButNotItsCancellation() {
-    var metadata = VMMetadata(
-      cluster: "c", node: Samples.name("a"), role: .agent, address: Samples.address("10.1.1.13"),
-      generation: 1, parts: [:])
+    var metadata = Self.blank
     metadata.record(.volumesListed(owners: ["/db"]))
     metadata.recordWipe()
     #expect(metadata.lifecycle.volumeOwners == ["/db"])

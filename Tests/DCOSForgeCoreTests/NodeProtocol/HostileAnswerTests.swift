@@ -15,7 +15,6 @@ import Testing
 @Suite(.limited(.cpu)) struct HostileAnswerTests {
   @Test func everyTaskParserHandlesMaliciousOutputQuicklyWithoutCrashing() throws {
     let samples = try HostileNumberTests.samples()
-    #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))
     for sample in samples {
       // The test output is capped at 9 MiB. The output limit for workload definitions is ten times
       // as large, and `ReadScriptTests` covers that limit.
@@ -83,7 +82,9 @@ import Testing
       // run on only one master at a time.
       let most =
         switch sample.task {
-        case .ask(.workloads, _), .ask(.apps, _), .listAgents(_, only: nil): 90 << 20
+        case is QueryRequest<Workloads>, is QueryRequest<AppsReport>, is AgentsRequest,
+          is ListingRequest:
+          90 << 20
         default: 9 << 20
         }
       #expect(sample.task.outputLimit <= most)

@@ -21,7 +21,7 @@ import Testing
   private typealias Cluster = SmallDCOS
 
   struct Sample: Sendable {
-    var task: NodeTask
+    var task: any NodeTask
     var node: NodeSpec
     var output: String
   }
@@ -48,11 +48,14 @@ import Testing
       try await Cluster.up(cluster)
       _ = try await Cluster.wait(cluster) { $0.ensemble.isComplete }
       try await Cluster.prepare(5, cluster)
-      var samples = try await run([.preflight(installation)], on: SmallWorld.node(5), 5, cluster)
+      var samples = try await run(
+        [PreflightRequest(installation)], on: SmallWorld.node(5), 5, cluster)
       try await Cluster.install(5, cluster)
       _ = try await Cluster.wait(cluster) { !$0.ensemble.registered.isEmpty }
       samples += try await run(
-        agentQuestions.map { .ask($0, at: SmallWorld.node(5).address) }, on: SmallWorld.node(5), 5,
+        agentQuestions.map { $0.request(at: SmallWorld.node(5).address) }
+          + [QueryRequest<ExecutorsReport>(at: SmallWorld.node(5).address)], on: SmallWorld.node(5),
+        5,
         cluster)
       samples += try await run(bootstrapTasks, on: boot, 1, cluster)
       samples += try await run(masterTasks, on: master, 2, cluster)
@@ -61,7 +64,7 @@ import Testing
   }
 
   private static func run(
-    _ tasks: [NodeTask], on node: NodeSpec, _ number: Int, _ cluster: SimulatedCluster
+    _ tasks: [any NodeTask], on node: NodeSpec, _ number: Int, _ cluster: SimulatedCluster
   ) async throws -> [Sample] {
     var samples: [Sample] = []
     for task in tasks {
@@ -75,22 +78,20 @@ import Testing
     role: .agent, version: Cluster.version, bootstrapURL: Cluster.url,
     files: Cluster.served, inputs: "x 1")
 
-  private static let bootstrapTasks: [NodeTask] = [
-    .shell("echo 1 2 3"), .awaitCloudInit, .clock,
-    .checksum(path: "/root/dcos/genconf/config.yaml"),
-    .generate(
-      GenerateRequest(
-        directory: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
-        inputs: "f")), .serve(Cluster.serving), .configureTime(TimeSettings(servers: ["10.1.1.1"])),
-    .facts(
-      FactsRequest(
-        role: .bootstrap,
-        preparation: Preparation(
-          role: .bootstrap, version: Cluster.version, packages: PackageSpec()),
-        time: TimeSettings(servers: []), serving: Cluster.serving)),
-    .authorize(key: "ssh-ed25519 x", account: "root"), .setHostKey("ssh-ed25519 x"),
-    .setKeys(account: "root", nil), .setResolvers([Samples.address("9.9.9.9")]),
-    .setFilter(Samples.filterRequest),
+  private static let bootstrapTasks: [any NodeTask] = [
+    .shell("echo 1 2 3"), CloudInitRequest(for: boot), ClockRequest(),
+    ChecksumRequest(path: "/root/dcos/genconf/config.yaml"),
+    GenerateRequest(
+      directory: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
+      inputs: "f"), ServeRequest(Cluster.serving), TimeRequest(TimeSettings(servers: ["10.1.1.1"])),
+    FactsRequest(
+      role: .bootstrap,
+      preparation: Preparation(
+        role: .bootstrap, version: Cluster.version, packages: PackageSpec()),
+      time: TimeSettings(servers: []), serving: Cluster.serving),
+    AuthorizeRequest(key: "ssh-ed25519 x", account: "root"), HostKeyRequest("ssh-ed25519 x"),
+    KeysRequest(account: "root"), ResolversRequest([Samples.address("9.9.9.9")]),
+    Samples.filterRequest,
   ]
 
   private static let upgrade = Upgrade(
@@ -101,40 +102,45 @@ import Testing
         sum: Cluster.served.installer.description)
     ], files: Cluster.served)
 
-  private static let masterTasks: [NodeTask] =
-    [
-      .prepare(Preparation(role: .master, version: Cluster.version, packages: PackageSpec())),
-      .detectIP(script: "#!/bin/sh"), .reachPeers([Samples.address("10.1.1.9")]),
-      .fetchServed(url: Cluster.url),
-      .install(
-        Installation(
-          role: .master, version: Cluster.version, bootstrapURL: Cluster.url,
-          files: Cluster.served, inputs: "x 1")),
-      .readQuorum(masters: (2...4).map { SmallWorld.node($0).address }),
-      .listAgents(at: master.address), .describe, .claim(Adoption(claim: "x")),
-      .lease(.read),
-      .inspectServed(url: Cluster.url), .readPackages(.build),
-      .readHealth(
-        HealthRequest(role: .master, address: master.address)),
-      .readLogs(LogRequest(units: ["docker.service", "dcos-exhibitor.service"])),
-      .readTaskOutput(Samples.taskOutputRequest()),
-      .collectEvidence(
-        EvidenceRequest(role: .master, version: Cluster.version, address: master.address)),
-    ]
-    + ClusterQuery.allCases.filter { !agentQuestions.contains($0) }.map {
-      .ask($0, at: master.address)
-    }
-    // Sample the output of these node scripts last, because they remove the simulated agent and
-    // stop DC/OS.
-    + [
-      .callMesos(.markGone(agent: "S-\(SmallWorld.node(5).address)"), at: master.address),
-      .fetchPackages(upgrade), .upgrade(upgrade),
-      .backUp(BackupRequest(of: "x", master: master.address)),
-      .restore(RestoreRequest(.space, on: master, of: Samples.spec)),
-      .setUpDisks(DiskSetup([], role: .master)), .stepClock(to: nil), .repairZooKeeper(.reset),
-      .rerunUnits([]), .restartUnits([]), .prompt(PromptRequest([], masters: [])),
-      .repairMesos(.inspectAgent), .setAttributes(AttributeRequest(.end, "", role: .agent)),
-    ]
+  private static let masterTasks = readingTasks + queries + changingTasks
+
+  private static let readingTasks: [any NodeTask] = [
+    Preparation(role: .master, version: Cluster.version, packages: PackageSpec()),
+    DetectIPRequest("#!/bin/sh"), ReachRequest([Samples.address("10.1.1.9")]),
+    FetchRequest(url: Cluster.url),
+    InstallRequest(
+      Installation(
+        role: .master, version: Cluster.version, bootstrapURL: Cluster.url,
+        files: Cluster.served, inputs: "x 1")),
+    QuorumRequest(masters: (2...4).map { SmallWorld.node($0).address }),
+    AgentsRequest(at: master.address), DescriptionRequest(), Adoption(claim: "x"),
+    LeaseRequest.read,
+    ServedInstallationRequest(url: Cluster.url), BuildRequest(),
+    UnknownVolumesRequest(among: ["a"]), VolumesRequest.onSystemDisk(mounts: []),
+    ArchiveRequest(id: packageID, excluded: [], outputLimit: 1 << 20),
+    HealthRequest(role: .master, address: master.address),
+    LogRequest(units: ["docker.service", "dcos-exhibitor.service"]),
+    Samples.taskOutputRequest(),
+    EvidenceRequest(role: .master, version: Cluster.version, address: master.address),
+  ]
+
+  private static let queries = ClusterQuery.allCases.filter { !agentQuestions.contains($0) }.map {
+    $0.request(at: master.address)
+  }
+
+  /// These run last, because they remove the simulated agent and stop DC/OS.
+  private static let changingTasks: [any NodeTask] = [
+    OperatorCallRequest(.markGone(agent: "S-\(SmallWorld.node(5).address)"), at: master.address),
+    FetchPackagesRequest(for: upgrade), upgrade,
+    BackupRequest(of: "x", master: master.address),
+    RestoreRequest(.space, on: master, of: Samples.spec),
+    DiskSetup([], role: .master), StepClockRequest(to: nil), ZooKeeperRepair.reset,
+    RerunUnitsRequest([]), RestartUnitsRequest([]), PromptRequest([], masters: []),
+    MesosRepair.inspectAgent, AttributeRequest(.end, "", role: .agent),
+  ]
+
+  // swift-format-ignore: NeverForceUnwrap
+  private static let packageID = PackageID("mesos--1")!
 
   private static let agentQuestions: [ClusterQuery] = [.agentState]
 
@@ -155,46 +161,52 @@ import Testing
       text: #"{"slaves":[{"id":"s","hostname":"h","resources":{"cpus":2},"#
         + #""used_resources":{"cpus":1}}],"frameworks":[{"id":"a","name":"b","TASK_RUNNING":2,"#
         + #""TASK_STAGING":1,"used_resources":{"cpus":0.3,"mem":64,"disk":0.0}}]}"#)
+    let listing = ["info": "{}", "entries": "0 f 644 7\0a\0\0", "sums": ""].mapValues {
+      Data($0.utf8)
+    }
     return [
       Sample(
-        task: .readHealth(request), node: node,
+        task: request, node: node,
         output: NodeReport.line("knock", knock) + NodeReport.line("filter", rules) + health),
       Sample(
-        task: .readLogs(LogRequest(units: ["u"], container: "web")), node: node, output: logs),
+        task: LogRequest(units: ["u"], container: "web"), node: node, output: logs),
       Sample(
-        task: .ask(.services, at: node.address), node: node,
+        task: QueryRequest<ServicesReport>(at: node.address), node: node,
         output: ClusterQuery.text([
           (.summary, services), (.master, HTTPResult(url: services.url)),
         ])),
       Sample(
-        task: .trial(TrialRequest(.check, run: "up-1", at: node.address)), node: node,
+        task: TrialRequest(.check, run: "up-1", at: node.address), node: node,
         output: TrialReport.text(HTTPResult(http: 403, url: services.url, text: "no"))),
       Sample(
-        task: .stagePackages(url: Cluster.url, Cluster.served), node: node,
-        output: StageReport(.failed, detail: "no").text),
+        task: StageRequest(url: Cluster.url, Cluster.served), node: node,
+        output: StageReport(.failed, detail: "no").output),
       Sample(
-        task: .releaseInstances([], at: node.address), node: node,
+        task: ResidentsRequest(releasing: [], at: node.address), node: node,
         output: ResidentsReport.text(
           tasks: HTTPResult(
             url: services.url,
             text: #"{"tasks":[{"id":"db.1","appId":"/db","localVolumes":[{"persistenceId":"v"}]}]}"#
           ), pods: HTTPResult(url: services.url, text: "[]"))),
       Sample(
-        task: .killReplica(path: "/v2/apps/a/tasks/a.1", at: node.address), node: node,
+        task: KillRequest(path: "/v2/apps/a/tasks/a.1", at: node.address), node: node,
         output: KillReport.text(HTTPResult(http: 404, url: services.url))),
       Sample(
-        task: .probePorts([NodePort(node.address, 80)]), node: node,
+        task: PortsRequest([NodePort(node.address, 80)]), node: node,
         output: PortsReport(open: [NodePort(node.address, 80)]).text),
       Sample(
         task: Samples.command("false"), node: node,
-        output: ScriptReport(.failed, status: 3, output: "no").text),
+        output: ScriptReport(.failed, status: 3, output: "no").line + NodeReport.end),
       Sample(
-        task: .listPrograms, node: node,
+        task: ProgramsRequest(), node: node,
         output: OperatorProgram(.command, id: "a-7").text + NodeReport.end),
-      Sample(task: .seal, node: node, output: SealReport.text),
       Sample(
-        task: .runScript(Samples.script("false")), node: node,
-        output: ScriptReport(.failed, status: 3, output: "no").text),
+        task: ListingRequest(of: packageID), node: node,
+        output: NodeReport.line("package", listing) + NodeReport.end),
+      Sample(task: SealRequest(), node: node, output: NodeReport.end),
+      Sample(
+        task: Samples.script("false"), node: node,
+        output: ScriptReport(.failed, status: 3, output: "no").line + NodeReport.end),
     ]
   }()
 
@@ -223,94 +235,66 @@ import Testing
 
   /// Parses `result` as the task's operation does, and returns what would reach the terminal.
   static func shown(
-    _ task: NodeTask, _ result: CommandResult, _ node: NodeSpec
+    _ task: any NodeTask, _ result: CommandResult, _ node: NodeSpec
   ) throws -> [String] {
     let name = node.name
-    switch task {
-    case .shell(let line):
+    switch try task.report(of: result, on: name) {
+    case let result as CommandResult:
       return [
-        try ExecRecord(line, [node], [.success(result)]).prettyJSON().escaped,
+        try ExecRecord("x", [node], [.success(result)]).prettyJSON().escaped,
         TerminalText(bytes: Array(result.standardOutput.utf8)).content,
       ]
-    case .awaitCloudInit: return clean(try CloudInitReport(result, on: node).warnings)
-    case .runScript(let script):
-      return shown(try ScriptReport(result, on: name).failure(of: script, on: name))
-    case .runCommand:
-      return shown(try ScriptReport(result, on: name).failure(of: .command, on: name))
-    case .listPrograms:
-      return shown(try OperatorProgram.running(result, on: name).first?.stillRunning(on: name))
-    case .killReplica: return clean([try KillReport(result, on: name).rejection ?? ""])
-    case .probePorts(let ports): _ = try PortsReport(result, asked: ports, on: name)
-    case .facts: return plan(try FactsReport(result, on: name))
-    case .configureTime: _ = try TimeReport(result, on: name)
-    case .clock: _ = try ClockRecord(result, on: name).isGood
-    case .prepare: return shown(try PrepareReport(result, on: name).failure(on: name))
-    case .detectIP(let script):
-      let report = try DetectIPReport(result, on: name)
-      return shown(report.failure(of: script, on: node, genconf: "g"))
+    case let report as CloudInitReport: return clean(report.warnings)
+    case let report as ScriptReport: return shown(report.failure(of: .command, on: name))
+    case let programs as [OperatorProgram]: return shown(programs.first?.stillRunning(on: name))
+    case let report as KillReport: return clean([report.rejection ?? ""])
+    case let facts as FactsReport: return plan(facts)
+    case let clock as ClockRecord: _ = clock.isGood
+    case let report as PrepareReport: return shown(report.failure(on: name))
+    case let report as DetectIPReport:
+      return shown(report.failure(of: "#!/bin/sh", on: node, genconf: "g"))
         + clean([report.slownessWarning ?? ""])
-    case .reachPeers: return shown(try ReachReport(result, on: name).failure(on: name, to: [node]))
-    case .checksum: _ = ChecksumReport(result)
-    case .generate: return shown(try GenerateReport(result, on: name).failure(on: name))
-    case .serve(let serving):
-      return clean([try ServeReport(result, serving, on: name).reason ?? ""])
-    case .fetchServed(let url): return clean([try FetchReport(result, url: url, on: name).summary])
-    case .preflight(let installation):
-      let failures = try PreflightReport(result, for: installation, on: name).failures
-      return clean(failures.flatMap { [$0.check, $0.detail, $0.fix] })
-    case .install(let installation):
-      return clean([try InstallReport(result, for: installation, on: name).summary])
-    case .readQuorum:
-      let round = QuorumRound([name: .success(try QuorumReport(result, on: name))])
-      switch QuorumEvaluation(round, masters: [node]) {
+    case let report as ReachReport: return shown(report.failure(on: name, to: [node]))
+    case let report as GenerateReport: return shown(report.failure(on: name))
+    case let report as ServeReport: return clean([report.reason ?? ""])
+    case let report as FetchReport: return clean([report.summary])
+    case let report as PreflightReport:
+      return clean(report.failures.flatMap { [$0.check, $0.detail, $0.fix] })
+    case let report as InstallReport: return clean([report.summary])
+    case let report as QuorumReport:
+      switch QuorumEvaluation(QuorumRound([name: .success(report)]), masters: [node]) {
       case .proved(_, let evidence): return clean(evidence)
       case .notYet(let reasons): return clean(reasons.map(\.description))
       }
-    case .listAgents(let address, _):
-      let report = try AgentsReport(result, at: address, on: name)
+    case let report as AgentsReport:
       switch report.standing(of: SmallWorld.node(5).address) {
       case .joined(let seen), .notYet(let seen): return clean([seen])
       }
-    case .readHealth: return try shown(HealthReport(result, on: name))
-    case .readLogs(let request): return try shown(result.standardOutput, request, node)
-    case .readTaskOutput(let request):
-      let outputs = try TaskOutput.all(of: request, in: result, on: name)
+    case let report as HealthReport: return try shown(report)
+    case let logs as LogRequest.Report: return try shown(logs, node)
+    case let outputs as [TaskOutput]:
       let text = TaskOutputText(outputs, style: TextStyle(isColoured: true))
       return outputs.flatMap { text.lines($0).map(\.content) }
-    case .collectEvidence:
-      return clean(EvidenceReport(result.standardOutput).parts.compactMap(\.fault))
-    case .trial: return clean([try TrialReport(result, on: name).reason])
-    case .releaseInstances:
-      return clean(
-        try ResidentsReport(result, on: node).instances.map(\.releaseCommand.description))
-    case .callMesos(let call, _): try call.check(result, on: name)
-    case .ask(let question, _): return try shown(result, question, node)
-    case .fetchPackages, .upgrade: return clean([try UpgradeReport(result, on: name).summary])
-    case .backUp: return clean([try BackupReport(result, on: name).path])
-    case .stagePackages: return clean([try StageReport(result, on: name).detail])
-    case .seal: try SealReport.check(result, on: name)
-    case .restore: return clean([try RestoreReport(result, on: name).kept])
-    case .setUpDisks, .stepClock, .rerunUnits, .repairZooKeeper, .repairMesos, .setAttributes,
-      .restartUnits:
-      return clean([try MaintenanceReport(result, of: "maintenance", on: name).detail])
-    case .prompt: return clean(PromptRecord.all(in: result).map(\.reason))
-    case .describe:
-      let own = try NodeDescription(result, on: "\(name)")
+    case let report as EvidenceReport: return clean(report.parts.compactMap(\.fault))
+    case let report as TrialReport: return clean([report.reason])
+    case let report as ResidentsReport:
+      return clean(report.instances.map(\.releaseCommand.description))
+    case let report as any QueryReport: return try shown(report)
+    case let report as UpgradeReport: return clean([report.summary])
+    case let report as BackupReport: return clean([report.path])
+    case let report as StageReport: return clean([report.detail])
+    case let report as RestoreReport: return clean([report.kept])
+    case let report as MaintenanceReport:
+      return clean([report.detail]) + [Lease(line: report.detail, of: "")?.holder.user ?? ""]
+    case let records as [PromptRecord]: return clean(records.map(\.reason))
+    case let own as NodeDescription:
       return clean([
         own.release, "\(own.active.version ?? .default)", own.address?.description ?? "",
       ])
-    case .readPackages: _ = try DCOSBuild(result, on: name)
-    case .inspectServed(let url): _ = try ServedInstallation(result, url: url, on: name)
-    case .setKeys: _ = try KeysReport(result, on: name)
-    case .setFilter(let request):
-      _ = try FilterReport(result, on: name)
-        .connections(refusedBy: request.filter, on: request.role)
-    case .setHostKey: try HostKeyReport.check(result, on: name)
-    case .setResolvers: _ = try ResolversReport(result, on: name).servers
-    case .lease:
-      let line = try MaintenanceReport(result, of: "keeping the lease", on: name).detail
-      return Lease(line: line, of: "").map { [$0.holder.user] } ?? []
-    case .authorize, .claim: _ = try AuthorizeReport(result, on: name)
+    case let report as FilterReport:
+      _ = report.connections(refusedBy: Samples.filterRequest.filter, on: node.role)
+    case let report as ResolversReport: _ = report.servers
+    default: break
     }
     return []
   }
@@ -320,7 +304,7 @@ import Testing
   private static func plan(_ facts: FactsReport) -> [String] {
     let wanted = Samples.wanted()
     let observed = Samples.complete(wanted) { $0.role == .bootstrap ? .facts(facts) : nil }
-    return clean(PlanText(wanted.spec, Planner(wanted, observed: observed).plan()).lines)
+    return clean(PlanResult(wanted.spec, Planner(wanted, observed: observed).plan()).lines)
   }
 
   private static func shown(_ error: ForgeError?) -> [String] {
@@ -333,18 +317,16 @@ import Testing
     let health = sample.health
     let diagnosis = Diagnosis(health: health, fault: nil, journal: [], console: [])
     return clean(
-      StatusText(Samples.spec, health).lines + DiagnosisText(Samples.spec, diagnosis).lines)
+      StatusText(Samples.spec, health).lines + DiagnosisResult(Samples.spec, diagnosis, at: 0).lines
+    )
       + [
         try StatusRecord(Samples.spec, health, at: 0).lineJSON().escaped,
         StatusMetrics(Samples.spec, health, at: 0).text.escaped,
       ]
   }
 
-  private static func shown(
-    _ output: String, _ request: LogRequest, _ node: NodeSpec
-  ) throws -> [String] {
-    let (entries, reading) = LogReport.entries(
-      in: output, of: node.name, container: request.container)
+  private static func shown(_ logs: LogRequest.Report, _ node: NodeSpec) throws -> [String] {
+    let (entries, reading) = logs
     try reading.checkLineLimit()
     let text = LogText(
       nodes: [node.name], units: entries.map(\.unit), style: TextStyle(isColoured: true))
@@ -353,34 +335,31 @@ import Testing
     } + clean(reading.faults + [reading.complaint])
   }
 
-  private static func shown(
-    _ result: CommandResult, _ question: ClusterQuery, _ node: NodeSpec
-  ) throws -> [String] {
-    switch question {
-    case .nodes:
-      let listing = try NodesReport(result, on: node, of: Samples.spec)
-      let text = NodeListingText(Samples.spec, listing)
+  private static func shown(_ answer: any QueryReport) throws -> [String] {
+    switch answer {
+    case let report as NodesReport:
+      let listing = report.addingMasters(of: Samples.spec)
+      let text = NodeListingResult(Samples.spec, listing)
       return clean(text.lines + text.notes)
         + [try NodeListingRecord(Samples.spec, listing).prettyJSON().escaped]
-    case .services:
-      let listing = try ServicesReport(result, on: node)
-      return clean(ServiceListingText(listing).lines)
+    case let listing as ServicesReport:
+      return clean(ServiceListingResult(Samples.spec, listing).serviceLines)
         + CapacityText(Samples.spec, listing.agents).lines
         + [try ServiceListingRecord(Samples.spec, listing).prettyJSON().escaped]
-    case .deployments: return clean(try DeploymentsReport(result, on: node).apps)
-    case .apps: return clean(try AppsReport(result, on: node).apps.compactMap(\.waitReason))
-    case .maintenance:
-      _ = try MaintenanceSchedule(result, on: node).update
-      return []
-    case .workloads: return clean(ExportText(try Workloads(result, on: node), directory: "x").lines)
-    case .settings:
-      let settings = try MesosSettings(result, on: node)
+    case let report as DeploymentsReport: return clean(report.apps)
+    case let report as AppsReport: return clean(report.apps.compactMap(\.waitReason))
+    case let schedule as MaintenanceSchedule: _ = schedule.update
+    case let workloads as Workloads:
+      return clean(ExportResult(Samples.spec, workloads, directory: "x").lines)
+    case let settings as MesosSettings:
       return clean(settings.changes(to: settings).map(\.description))
-    case .agentState: return clean(try AgentStateReport(result, on: node).running.sorted())
-    case .marathon:
-      let record = MarathonRecord(Samples.spec, try MarathonReport(result, on: node))
-      return [try record.prettyJSON().escaped]
+    case let report as AgentStateReport: return clean(report.running.sorted())
+    case let report as ExecutorsReport: _ = report.executors(of: "/web")
+    case let report as MarathonReport:
+      return [try MarathonRecord(Samples.spec, report).prettyJSON().escaped]
+    default: break
     }
+    return []
   }
 
   // MARK: Tests
@@ -396,9 +375,35 @@ import Testing
     }
   }
 
+  /// Returns the types that the sources declare to conform to the protocol.
+  private func types(conformingTo name: String) throws -> Set<String> {
+    let root = ProjectTree.root + "/Sources"
+    let declaration = try Regex<(Substring, Substring)>(
+      #"\b(?:struct|enum|extension) (\w+)(?:<.*>)?: (?:\w+, )*\#(name)\b"#)
+    var types: Set<String> = []
+    for path in try FileManager.default.subpathsOfDirectory(atPath: root)
+    where path.hasSuffix(".swift") {
+      let bytes = try Data(contentsOf: URL(filePath: "\(root)/\(path)"))
+      guard bytes.range(of: Data("\(name) {".utf8)) != nil else { continue }
+      for line in String(decoding: bytes, as: UTF8.self).split(separator: "\n")
+      where line.hasSuffix("\(name) {") {
+        if let match = line.firstMatch(of: declaration) { types.insert(String(match.1)) }
+      }
+    }
+    return types
+  }
+
+  @Test func everyTaskInTheSourcesIsSimulatedAndHasASample() throws {
+    let tasks = try Self.samples().map(\.task)
+    let sampled = Set(
+      tasks.flatMap { "\(type(of: $0))".split { "<>".contains($0) }.map(String.init) })
+    let declared = try types(conformingTo: "NodeTask").union(types(conformingTo: "QueryReport"))
+    #expect(declared.symmetricDifference(sampled) == [])
+    #expect(tasks.filter { !($0 is any SimulatedTask) }.map { $0.kind } == [])
+  }
+
   @Test func nodeOutputWithAnyOneNumberReplacedByAnExtremeValueDoesNotCrashTheParser() throws {
     let samples = try Self.samples()
-    #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))
     for sample in samples {
       let output = Array(sample.output.utf8)
       #expect(fault(sample, output) == nil, "\(sample.task.kind)")
@@ -416,7 +421,7 @@ import Testing
         #expect(error is ForgeError, "\(sample.task.kind): \(error)")
         // Parsing the output of these node scripts must tolerate invalid numbers. Only a value with
         // quotes may cause an error, because it breaks the whole JSON line.
-        let toleratesInvalidNumbers = [TaskKind.readHealth, .facts, .readLogs].contains(
+        let toleratesInvalidNumbers = ["read-health", "facts", "read-logs"].contains(
           sample.task.kind)
         #expect(
           !toleratesInvalidNumbers || Self.wild[wild].contains(UInt8(ascii: "\"")),

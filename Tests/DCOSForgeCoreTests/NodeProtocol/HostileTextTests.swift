@@ -98,7 +98,7 @@ import Testing
   /// Returns the text that would reach the terminal for `error`, in every view that shows errors.
   static func shown(_ error: ForgeError) -> [String] {
     let step = PlannedStep(
-      .unplanned(StepID(.preflight, Samples.name("lxzk01"))), reason: "r", limit: .zero)
+      .plain(StepID(.preflight, Samples.name("lxzk01"))), reason: "r", limit: .zero)
     let plan = Plan(steps: [step], refusals: [error], warnings: ["\(error)"])
     let kinds: [Event.Kind] = [
       .stepStarted(step.id, limit: .seconds(1), attempt: 1),
@@ -114,7 +114,7 @@ import Testing
     let text = PlainText(nodes: Samples.spec.nodes.map(\.name))
     return HostileNumberTests.clean(
       [error.description] + error.detailLines + events.flatMap { text.lines($0) }
-        + PlanText(Samples.spec, plan).lines + RunSummary(Samples.spec, report).lines)
+        + PlanResult(Samples.spec, plan).lines + RunSummary(Samples.spec, report).lines)
       + events.map { EventRecord($0).json.escaped } + boardLines(plan, events)
   }
 
@@ -161,11 +161,11 @@ import Testing
   // MARK: Tests
 
   @Test func controlCharactersInTaskOutputNeverReachTheTerminal() throws {
-    let quoting: Set<TaskKind> = [
-      .shell, .facts, .detectIP, .generate, .serve, .fetchServed, .preflight, .install, .readQuorum,
-      .listAgents, .readHealth, .readLogs, .ask,
+    let quoting: Set = [
+      "shell", "facts", "detect-ip", "generate", "serve", "fetch-served", "preflight", "install",
+      "read-quorum", "list-agents", "read-health", "read-logs", "ask",
     ]
-    var reached: Set<TaskKind> = []
+    var reached: Set<String> = []
     for sample in try HostileNumberTests.samples() {
       let output = Array(sample.output.utf8)
       let places = Self.places(in: output)
@@ -188,17 +188,14 @@ import Testing
 
   /// A failed task's standard error is quoted in the error message.
   @Test func controlCharactersInErrorOutputNeverReachTheTerminal() throws {
-    var reached: Set<TaskKind> = []
+    var silent: Set<String> = []
     for sample in try HostileNumberTests.samples() {
       let result = CommandResult(
         status: .exited(1), standardOutput: Self.controlCharacters,
         standardError: "a\(Self.controlCharacters)\nb")
-      if check(try shown(sample, result), "\(sample.task.kind)") {
-        reached.insert(sample.task.kind)
-      }
+      if !check(try shown(sample, result), sample.task.kind) { silent.insert(sample.task.kind) }
     }
-    let silent: Set<TaskKind> = [.checksum, .readLogs, .collectEvidence, .prompt]
-    #expect(reached.union(silent) == Set(TaskKind.allCases))
+    #expect(silent == ["checksum", "read-logs", "collect-evidence", "prompt"])
   }
 
   @Test func terminalTextReplacesEscapeCharactersAndInvalidUTF8() {

@@ -164,7 +164,7 @@ import Testing
     let listing = try ServicesReport(result, on: Self.node)
     #expect(listing.services.map(\.disk) == [64] && listing.services.map(\.tasks) == [nil])
     #expect(
-      ServiceListingText(listing).lines.last?.split(separator: " ") == [
+      ServiceListingResult(Samples.spec, listing).serviceLines.last?.split(separator: " ") == [
         "b", "False", "?", "?", "?", "64.0", "a",
       ])
     let metrics = MesosMetrics(

@@ -15,18 +15,18 @@ import Testing
   private static let page = ProjectTree.root + "/docs/security.md"
 
   private static let rows: [(what: String, limit: String)] = [
-    ("output of a script about one node", mebibytes(NodeTask.clock.outputLimit)),
+    ("output of a script about one node", mebibytes(ClockRequest().outputLimit)),
     (
       "output of a script that covers the cluster or relays program output",
-      mebibytes(NodeTask.ask(.nodes, at: SmallWorld.node(1).address).outputLimit)
+      mebibytes(QueryRequest<NodesReport>(at: SmallWorld.node(1).address).outputLimit)
     ),
     (
       "Mesos's list of all agents, as transferred",
-      mebibytes(NodeTask.listAgents(at: SmallWorld.node(1).address).outputLimit)
+      mebibytes(AgentsRequest(at: SmallWorld.node(1).address).outputLimit)
     ),
     (
       "one node's journals, as transferred",
-      mebibytes(NodeTask.readLogs(LogRequest(units: [])).outputLimit)
+      mebibytes(LogRequest(units: []).outputLimit)
     ), ("lines parsed per node", "\(ReportText.lineLimit)"),
     ("lines of all nodes in `logs`, in memory", mebibytes(Logs.keptLimit)),
     ("an evidence bundle, uncompressed", mebibytes(EvidenceBundle.byteLimit)),

@@ -36,7 +36,7 @@ import Testing
       deleted(backup(day: 8), future, backup(day: 1), backup(day: 2), backup(day: 3), keeping: 2)
         == ["1"])
     #expect(future.futureWarning(at: 0) != nil && future.futureWarning(at: future.time) == nil)
-    #expect(BackupText(cluster: "c", [future], at: 0).lines.last?.hasPrefix("future") == true)
+    #expect(BackupResult(cluster: "c", [future], at: 0).lines.last?.hasPrefix("future") == true)
   }
 
   @Test func unverifiedArchiveSupersedesNothing() {
@@ -65,7 +65,7 @@ import Testing
       StoredBackup(path: "0", kind: .automatic, time: 0, bytes: 1 << 20),
       backup(day: 2, .named, missing: "etcd.db", isVerified: false), backup(day: 3),
     ]
-    let lines = BackupText(cluster: "c", all, at: 3 * 86_400_000 + 90_000).lines
+    let lines = BackupResult(cluster: "c", all, at: 3 * 86_400_000 + 90_000).lines
     #expect(
       lines.map { $0.split(separator: " ").joined(separator: " ") } == [
         "AGE SIZE KIND DC/OS PARTS PATH", "3d 1.0 MiB automatic unreadable 0",

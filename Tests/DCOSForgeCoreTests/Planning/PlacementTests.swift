@@ -146,7 +146,7 @@ import Testing
     wanted.spec.hypervisors[1].isClosed = true
     let plan = Planner(wanted, observed: Samples.empty(on: 3)).plan()
     #expect(plan.refusals.isEmpty)
-    let lines = PlanText(wanted.spec, plan).lines
+    let lines = PlanResult(wanted.spec, plan).lines
     #expect(lines.contains("lxzk02  master  10.1.1.50  on hv3 (fewest masters)"))
     #expect(lines.contains { $0.contains("the quorum is lost if it is hv1") })
   }

@@ -218,7 +218,7 @@ import Testing
     #expect(step(plan, .machine, "lxzk02") == nil)
     #expect(plan.refusals.isEmpty)
     #expect(!plan.hasChanges)
-    let text = PlanText(Samples.spec, plan).lines.joined(separator: "\n")
+    let text = PlanResult(Samples.spec, plan).lines.joined(separator: "\n")
     #expect(text.contains("? unreachable     connection refused"))
     #expect(text.hasSuffix("No changes on reachable nodes. Unreachable: lxzk02."))
     #expect(PlanRecord(Samples.spec, plan).unseen == ["lxzk02"])

@@ -4,13 +4,21 @@ import Testing
 @testable import ForgeTestBasics
 
 @Suite(.limited(.cpu)) struct StepPageTests {
-  @Test func stepTableInArchitectureDocMatchesTheStepsDefinedInCode() throws {
-    let rows: [String] = Stage.allCases.map { stage in
-      let steps: [String] = StepCatalog.rows.filter { $0.stage == stage }.map { $0.kind.rawValue }
-      return "| \(stage.rawValue) | \(steps.joined(separator: ", ")) |"
+  @Test func stepReferenceMatchesTheCatalog() throws {
+    let head = """
+      # Steps
+
+      <!-- Generated from StepCatalog; DCOSFORGE_RECORD=1 make test regenerates this page. -->
+
+      What holds after each step of a run, by stage, as printed by `dcosforge explain STEP`. The
+      commands that may run the step are in parentheses.
+
+      """
+    let stages = Stage.allCases.map { stage in
+      "\n## \(stage.rawValue)\n\n"
+        + StepCatalog.rows.filter { $0.stage == stage }
+        .map { "- `\($0.kind.rawValue)`: \($0.explanation)\n" }.joined()
     }
-    let head = "| stage | steps |\n|---|---|\n"
-    try GeneratedPage.expect(
-      head + rows.joined(separator: "\n"), is: "steps", of: "docs/architecture.md")
+    try GeneratedPage.expect(head + stages.joined(), is: "docs/reference/steps.md")
   }
 }

@@ -80,7 +80,7 @@ import Testing
   private func show(_ seed: UInt64) {
     let spec = Self.spec(of: seed)
     let simulationRun = Rehearsal(spec).simulate(seed: seed)
-    let text = RehearsalText(spec, simulationRun, command: Self.command(seed))
+    let text = RehearsalResult(spec, simulationRun, command: Self.command(seed))
     print(([spec.shape] + text.lines).joined(separator: "\n"))
     #expect(simulationRun.violation == nil)
   }

@@ -90,7 +90,7 @@ import Testing
     for change in TestSize.sample(1...24) + TestSize.sample(25...70) {
       let run = rehearsal.simulate(
         Scenario(
-          seed: 4, .reimage([Samples.name("lxb002")]), of: .healthy,
+          seed: 4, .systemDiskWipe([Samples.name("lxb002")]), of: .healthy,
           interruption: .killAtChange(change)))
       #expect(run.violation == nil, "killed at change \(change)")
       #expect(change > 24 || run.commandRuns.contains { $0.outcome == "was killed" })

@@ -179,8 +179,10 @@ import Testing
       Simulated.rehearsal.simulate(seed: 3),
     ]
     for simulationRun in simulationRuns {
-      let lines = RehearsalText(Samples.spec, simulationRun, command: "dcosforge rehearse --seed 1")
-        .lines
+      let lines = RehearsalResult(
+        Samples.spec, simulationRun, command: "dcosforge rehearse --seed 1"
+      )
+      .lines
       #expect(lines.count < 80)
       #expect(
         lines.contains { $0.hasPrefix("CRITICAL PATH") }
@@ -189,7 +191,8 @@ import Testing
         Samples.spec, simulationRun, command: "dcosforge rehearse --seed 1")
       #expect(record.runs.count == simulationRun.commandRuns.count)
     }
-    let lines = RehearsalText(Samples.spec, simulationRuns[0], command: "dcosforge rehearse").lines
+    let lines = RehearsalResult(Samples.spec, simulationRuns[0], command: "dcosforge rehearse")
+      .lines
     #expect(lines.allSatisfy { $0.count <= 80 }, "\(lines.filter { $0.count > 80 })")
   }
 
@@ -199,7 +202,7 @@ import Testing
     let record = SeedSummaryRecord(summary, command: command)
     #expect(record.simulationRuns == 3 && record.well == summary.passedCount)
     #expect(record.healthyAfterMilliseconds["healthy"]?["p50"] ?? 0 > 0)
-    #expect(SeedSummaryText(summary, command: command).lines.count >= 3)
+    #expect(SeedSummaryResult(summary, command: command).lines.count >= 3)
     let median = try #require(summary.timeToHealthy(percentile: 50, from: .healthy))
     #expect(median <= summary.timeToHealthy(percentile: 100, from: .healthy) ?? .zero)
   }

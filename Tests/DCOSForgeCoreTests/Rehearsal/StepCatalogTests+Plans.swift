@@ -83,9 +83,9 @@ extension StepCatalogTests {
         draining.spec, Planner(draining, observed: Samples.complete(draining), request).plan()
       )
     }
-    var reimaging = Samples.complete()
-    reimaging.only.domains[4].metadata?.reset(reimage: .agreed)
-    let undoing = [(Samples.spec, Samples.plan(.undoWipe(agent), on: reimaging))]
+    var keepingDataDisks = Samples.complete()
+    keepingDataDisks.only.domains[4].metadata?.reset(systemDiskWipe: .agreed)
+    let undoing = [(Samples.spec, Samples.plan(.undoWipe(agent), on: keepingDataDisks))]
     let wipes = erasing + markingGone + undoing
     return scripted + wipes + dayTwoPlans + removalPlans + layerPlans + [
       rebuildPlan, reimagePlan,
@@ -144,7 +144,7 @@ extension StepCatalogTests {
   /// A plan that resumes replacing a system disk after the hypervisor lost its pool and network.
   private var reimagePlan: (spec: ClusterSpec, plan: Plan) {
     var observed = Samples.complete()
-    observed.only.domains[4].metadata?.reset(reimage: .agreed)
+    observed.only.domains[4].metadata?.reset(systemDiskWipe: .agreed)
     observed.only.domains[4].metadata?.access = nil
     observed.only.networks = []
     observed.only.pools = []
@@ -271,7 +271,7 @@ extension StepCatalogTests {
     paused.only.poolContents = nil
     paused.only.domains[4].metadata?.parts[.attributes] = "rack:r1"
     paused.only.domains[4].metadata?.reset(
-      reimage: .recovering, disks: .setUp, marks: [.reactivation])
+      systemDiskWipe: .recovering, disks: .setUp, marks: [.reactivation])
     var drained = complete
     drained.only.domains[4].metadata?.record(.drained)
     let patch = Request(

@@ -106,7 +106,7 @@ import Testing
   }
 
   @Test func destructiveStepsAreShownWithAMinusSign() {
-    let removing = plans.flatMap { PlanText($0.spec, $0.plan).lines }
+    let removing = plans.flatMap { PlanResult($0.spec, $0.plan).lines }
       .filter { $0.hasPrefix("  - ") }
       .compactMap { $0.split(separator: " ").dropFirst().first }
     #expect(
@@ -181,7 +181,7 @@ import Testing
     let agent = try #require(plan.steps.firstIndex { $0.id.kind == .installAgent })
     plan.steps[agent].requires.removeAll { $0.kind == .quorum }
     plan.steps[agent].requires.append(StepID(.pool))
-    plan.steps[0].action = .unplanned(StepID(plan.steps[0].id.kind, Samples.name("lxb001")))
+    plan.steps[0].action = .plain(StepID(plan.steps[0].id.kind, Samples.name("lxb001")))
     #expect(
       deviations(plan, Samples.spec).filter { $0.hasPrefix("install-agent lxb001") } == [
         "install-agent lxb001 waits for pool", "install-agent lxb001 does not wait for quorum",
@@ -194,7 +194,7 @@ import Testing
   private func plan(_ waits: [(StepID, requires: [StepID], after: [StepID])]) -> Plan {
     let steps = waits.map {
       PlannedStep(
-        .unplanned($0.0), reason: "", requires: $0.requires, after: $0.after, limit: .seconds(1))
+        .plain($0.0), reason: "", requires: $0.requires, after: $0.after, limit: .seconds(1))
     }
     let refusal = ForgeError(.refused, "another")
     return Plan(ordering: steps, refusals: [refusal], warnings: [])

@@ -3,13 +3,13 @@ import Testing
 
 @testable import ForgeEngine
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeGenconf
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans

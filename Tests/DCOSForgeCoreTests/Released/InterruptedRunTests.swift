@@ -270,7 +270,7 @@ private struct InterruptedCluster {
     let (words, nodes) = (words, namedNodes)
     switch words[0] {
     case "wipe" where words.contains("--undo"): try undo().check()
-    case "wipe" where words.contains("--keep-data-disks"): try run(.reimage(nodes)).check()
+    case "wipe" where words.contains("--keep-data-disks"): try run(.systemDiskWipe(nodes)).check()
     case "wipe":
       let rejoins = words.contains("--rejoin")
       try run(.wipe(nodes, rejoins ? .cluster(until: .health) : .machines(of: nodes))).check()

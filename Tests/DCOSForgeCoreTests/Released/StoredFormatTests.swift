@@ -4,6 +4,7 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeEngine
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeGenconf
 @testable import ForgeHealth
 @testable import ForgeKeys
@@ -14,7 +15,6 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
@@ -209,7 +209,7 @@ private struct StoredCluster: Sendable {
       return
     }
     #expect(plan.refusals.map { $0.observed.contains(stored.agent.disk) } == [true])
-    #expect(PlanText(stored.spec, plan).summary.hasPrefix("Refused: 1 problem"))
+    #expect(PlanResult(stored.spec, plan).summary.hasPrefix("Refused: 1 problem"))
   }
 
   @Test(arguments: releases)
@@ -352,7 +352,7 @@ private struct StoredCluster: Sendable {
     _ config: String, _ lines: String
   ) {
     var wanted = Samples.wanted()
-    let script = String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self)
+    let script = String(decoding: ShippedGenconf.files[1].bytes, as: UTF8.self)
     wanted.genconf = GenconfFiles(config: Array(config.utf8), ipDetect: script)
     let head = Blueprint(wanted).generation.inputs.split(separator: "\n").prefix(2)
     let recorded = (head + ["genconf/ip-detect c3f94f7a8ebbbc3b", lines[...]]).joined(

@@ -4,11 +4,11 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeEngine
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSimulated

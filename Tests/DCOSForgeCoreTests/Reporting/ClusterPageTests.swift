@@ -2,13 +2,13 @@ import Foundation
 import Testing
 
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeRedaction
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples

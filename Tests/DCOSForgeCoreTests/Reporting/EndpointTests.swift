@@ -30,7 +30,7 @@ import Testing
       default: HTTPResult(status: 28, http: 0, url: endpoint.url)
       }
     }
-    let text = EndpointText(endpoints, readings, tunnel: tunnel)
+    let text = EndpointResult(Samples.spec, readings, tunnel: tunnel, opener: .dcosforge("tunnel"))
     #expect(
       text.lines.prefix(5) == [
         "SERVICE    NODE    URL                                               REACHABLE",
@@ -40,13 +40,13 @@ import Testing
         "Exhibitor  lxzk01  http://10.1.1.49:8181/exhibitor/v1/ui/index.html  "
           + "no: timed out",
       ])
-    let record = text.record(cluster: "c")
+    let record = text.record
     #expect(record.endpoints.prefix(4).map(\.answers) == [true, true, false, false])
     #expect(record.endpoints.prefix(4).map(\.http) == [200, 401, 502, nil])
     #expect(record.endpoints.last?.tunnel == "http://127.0.0.1:8000/mesos/")
-    let uninspected = EndpointText(endpoints, [], tunnel: tunnel)
+    let uninspected = EndpointResult(Samples.spec, [], tunnel: tunnel, opener: .dcosforge("tunnel"))
     #expect(uninspected.lines[0] == "SERVICE    NODE    URL")
-    #expect(uninspected.record(cluster: "c").endpoints.allSatisfy { $0.answers == nil })
+    #expect(uninspected.record.endpoints.allSatisfy { $0.answers == nil })
   }
 
   @Test func dcosCLISetupWarnsOnlyOfALogin() {

@@ -83,7 +83,7 @@ import Testing
     let spec = Samples.cluster(masters: 5, agents: 44, publicAgents: 0)
     let steps = spec.nodes.flatMap { node in
       [StepKind.machine, .prerequisites].map {
-        PlannedStep(.unplanned(StepID($0, node.name)), reason: "", limit: .seconds(600))
+        PlannedStep(.plain(StepID($0, node.name)), reason: "", limit: .seconds(600))
       }
     }
     var board = LiveBoard(spec, plan: Plan(steps: steps))

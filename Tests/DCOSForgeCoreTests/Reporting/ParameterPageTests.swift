@@ -21,7 +21,7 @@ import Testing
 
       """
     return head
-      + GenconfParameters.all.filter { !$0.meaning.isEmpty }.map { ParameterText($0).row + "\n" }
+      + GenconfParameters.all.filter { !$0.meaning.isEmpty }.map { ParameterResult($0).row + "\n" }
       .joined()
   }
 

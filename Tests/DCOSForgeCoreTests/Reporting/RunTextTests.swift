@@ -16,7 +16,7 @@ import Testing
     let plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
       try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()
     }.value
-    let text = PlanText(Samples.spec, plan).lines.joined(separator: "\n") + "\n"
+    let text = PlanResult(Samples.spec, plan).lines.joined(separator: "\n") + "\n"
     try Goldens.expect(text, is: "run/plan.txt")
     try Goldens.expect(PlanRecord(Samples.spec, plan).prettyJSON() + "\n", is: "run/plan.json")
   }

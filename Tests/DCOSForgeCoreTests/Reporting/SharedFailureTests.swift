@@ -68,14 +68,14 @@ import Testing
     }.value
     plan.refusals = Self.agents.map { ForgeError(.refused, "too small", on: "\($0)") }
     for agent in Self.agents { plan.unseen[agent] = "\(agent) is silent" }
-    let lines = PlanText(Samples.spec, plan).lines
+    let lines = PlanResult(Samples.spec, plan).lines
     #expect(lines.filter { $0.contains("too small") } == ["refused: lxb00[1-3]: too small"])
     #expect(lines.count { $0.contains("is silent") } == 1)
     let problems = Self.agents.map {
       Problem(.machineStopped, on: $0, seen: "off", .byHand, next: [.edit("start \($0)")])
     }
     #expect(
-      ProblemText(Samples.spec, problems).lines.dropFirst() == [
+      ProblemResult(Samples.spec, problems).lines.dropFirst() == [
         "lxb00[1-3]  machine-stopped  by-hand     off", "→ start lxb001",
         "  likewise for lxb00[2-3]",
       ])

@@ -3,10 +3,10 @@ import Testing
 
 @testable import ForgeEngine
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
@@ -111,9 +111,9 @@ import Testing
     #expect(history.runs.map(history.ending) == [.killed, .ended(.success), .running])
     let dead = RunHistory(half)
     #expect(dead.ending(of: try dead.run(1)) == .killed)
-    let lines = TimelineText(dead, try dead.run(1), comparedWith: nil, columns: 100).lines
+    let lines = TimelineResult(dead, try dead.run(1), comparedWith: nil, columns: 100).lines
     #expect(lines[0].contains("killed"))
-    #expect(HistoryText(dead).lines[1].hasSuffix("killed"))
+    #expect(HistoryResult(dead).lines[1].hasSuffix("killed"))
     // Steps that were running at the time of the kill are listed too.
     #expect(try dead.run(1).records.contains { $0.outcome == .stopped })
     expectError(.configuration, "the journal has runs 1 to 1") { try dead.run(2) }
@@ -125,7 +125,7 @@ import Testing
   private static let three: [StepRecord] = {
     func step(_ name: String, _ after: [String] = []) -> PlannedStep {
       PlannedStep(
-        .unplanned(StepID(.machine, Samples.name(name))), reason: "",
+        .plain(StepID(.machine, Samples.name(name))), reason: "",
         after: after.map { StepID(.machine, Samples.name($0)) }, limit: .seconds(60))
     }
     func record(_ step: PlannedStep, _ started: Int, _ ended: Int) -> StepRecord {
@@ -149,7 +149,7 @@ import Testing
     var slow = events
     for index in slow.indices { slow[index].elapsed = slow[index].elapsed * 2 }
     let history = RunHistory(events + slow)
-    let text = TimelineText(
+    let text = TimelineResult(
       history, try history.run(2), comparedWith: try history.run(1), columns: 120)
     #expect(text.lines[1].hasPrefix("run 1 took ") && text.lines[1].contains(": +"))
     #expect(text.lines.contains { $0.contains("RUN 1") })

@@ -123,7 +123,7 @@ import Testing
     let files = SimulatedCluster.servedFiles(of: blueprint.generation.inputs)
     let installation = blueprint.installation(node, files: files)
     return WorldEvent(
-      moment: world.now, kind: .taskStarted(node.name, .install(installation)))
+      moment: world.now, kind: .taskStarted(node.name, InstallRequest(installation)))
   }
 
   @Test func installingAnAgentIfAMasterWasReplacedSinceTheQuorumCheckIsAViolation() throws {
@@ -164,7 +164,7 @@ import Testing
     let node = try #require(Self.spec.nodes(.master).first)
     func violation(_ files: ServedFiles) -> String? {
       let installation = Self.blueprint.installation(node, files: files)
-      let started = WorldEvent.Kind.taskStarted(node.name, .preflight(installation))
+      let started = WorldEvent.Kind.taskStarted(node.name, PreflightRequest(installation))
       return state.evaluate(WorldEvent(moment: world.now, kind: started), world)
     }
     #expect(

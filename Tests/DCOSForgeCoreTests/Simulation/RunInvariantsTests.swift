@@ -159,7 +159,7 @@ import Testing
       return cluster
     }
     let node = try #require(Samples.spec.bootstrap)
-    func run(_ task: NodeTask?, on cluster: SimulatedCluster) throws {
+    func run(_ task: (any NodeTask)?, on cluster: SimulatedCluster) throws {
       _ = try Simulation.run(on: cluster) { cluster in
         let connections = NodeConnections(
           Samples.spec, keys: Samples.wanted().keys, shell: cluster.shell)
@@ -175,10 +175,11 @@ import Testing
     try run(.shell("echo hello"), on: watched())
     var preparation = Blueprint(Samples.wanted()).preparation(node)
     preparation.packages.repositories = [.init(id: "a", baseURL: Self.secret)]
-    let tasks: [NodeTask?] = [
-      .shell("echo \(Self.secret)"), .authorize(key: Self.secret, account: "root"),
-      .prepare(preparation),
-      .upgrade(Upgrade(bootstrapURL: "http://b", inputs: Self.secret, scripts: [])), nil,
+    let tasks: [(any NodeTask)?] = [
+      ShellRequest(command: "echo \(Self.secret)"),
+      AuthorizeRequest(key: Self.secret, account: "root"),
+      preparation,
+      Upgrade(bootstrapURL: "http://b", inputs: Self.secret, scripts: []), nil,
     ]
     for task in tasks {
       // A simulated cluster records only its first violation, so each task gets a new cluster.

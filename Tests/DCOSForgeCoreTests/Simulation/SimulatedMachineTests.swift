@@ -52,7 +52,7 @@ import Testing
 
   @Test func rebootInterruptsTheRunningCommandButKeepsFiles() throws {
     let one = one
-    let cluster = SimulatedCluster(seed: 2, faults: [.reboot(one.name, during: .shell)])
+    let cluster = SimulatedCluster(seed: 2, faults: [.reboot(one.name, during: ShellRequest.name)])
     let lines = try Simulation.run(on: cluster) { cluster in
       try await SmallWorld.up(cluster, count: 1)
       let connection = try await SmallWorld.connect(cluster, one)

@@ -34,7 +34,7 @@ import Testing
       time: TimeSettings(servers: []),
       serving: number == 1 ? Cluster.serving : nil)
     return try FactsReport(
-      try await Cluster.run(.facts(request), number, cluster), on: SmallWorld.node(number).name)
+      try await Cluster.run(request, number, cluster), on: SmallWorld.node(number).name)
   }
 
   private static func round(_ cluster: SimulatedCluster) async throws -> QuorumRound {
@@ -43,7 +43,7 @@ import Testing
     ) { group in
       for (number, master) in zip(2...4, masters) {
         group.addTask {
-          let task = NodeTask.readQuorum(masters: masters.map(\.address))
+          let task = QuorumRequest(masters: masters.map(\.address))
           let result = try await Cluster.run(task, number, cluster)
           return (master.name, .success(try QuorumReport(result, on: master.name)))
         }
@@ -81,14 +81,14 @@ import Testing
       #expect(ready.generated == "f")
       #expect(ready.served == Cluster.served)
       #expect(ready.prerequisites.allSatisfy { !$0.needsFix })
-      let served = try FetchReport(
-        try await Cluster.run(.fetchServed(url: Cluster.url), 2, cluster), url: Cluster.url,
+      let served = try FetchRequest(url: Cluster.url).report(
+        of: try await Cluster.run(FetchRequest(url: Cluster.url), 2, cluster),
         on: Self.masters[0].name)
       #expect(served.bootstrapID == "simulated")
 
-      let bare = try PreflightReport(
-        try await Cluster.run(.preflight(Self.installation(.master)), 2, cluster),
-        for: Self.installation(.master), on: Self.masters[0].name)
+      let bare = try PreflightRequest(Self.installation(.master)).report(
+        of: try await Cluster.run(PreflightRequest(Self.installation(.master)), 2, cluster),
+        on: Self.masters[0].name)
       #expect(bare.failures.contains { $0.check.contains("unzip") })
       for number in 2...4 {
         try await Cluster.prepare(number, cluster)
@@ -112,8 +112,8 @@ import Testing
     var standing = AgentsReport.Standing.notYet("")
     var states: [HealthState] = []
     for _ in 0..<200 {
-      let result = try await Cluster.run(.listAgents(at: masters[0].address), 2, cluster)
-      standing = try AgentsReport(result, at: masters[0].address, on: masters[0].name)
+      let result = try await Cluster.run(AgentsRequest(at: masters[0].address), 2, cluster)
+      standing = try AgentsRequest(at: masters[0].address).report(of: result, on: masters[0].name)
         .standing(of: agent.address)
       states = []
       for (number, node) in zip(2...5, masters + [agent]) {
@@ -122,11 +122,11 @@ import Testing
           for: node,
           ssh: SSHSpec(), isRecorded: true)
         _ = try FilterReport(
-          try await Cluster.run(.setFilter(filter), number, cluster), on: node.name)
+          try await Cluster.run(filter, number, cluster), on: node.name)
         let request = HealthRequest(
           role: node.role, address: node.address)
         let reading = try HealthReport(
-          try await Cluster.run(.readHealth(request), number, cluster), on: node.name)
+          try await Cluster.run(request, number, cluster), on: node.name)
         let seen = NodeObservation(machine: .domain(.running), reading: .success(reading))
         states.append(
           NodeHealth(seen, of: node, version: Cluster.version, ClockComparison([])).state)
@@ -166,26 +166,26 @@ import Testing
     _ = try Simulation.run(on: cluster) { cluster in
       try await SmallWorld.up(cluster, count: 2)
       let detected = try DetectIPReport(
-        try await Cluster.run(.detectIP(script: "#!/bin/sh"), 2, cluster), on: two)
+        try await Cluster.run(DetectIPRequest("#!/bin/sh"), 2, cluster), on: two)
       #expect(!detected.findings(planned: SmallWorld.node(2).address).isEmpty)
-      let clock = try ClockRecord(try await Cluster.run(.clock, 2, cluster), on: two)
+      let clock = try ClockRecord(try await Cluster.run(ClockRequest(), 2, cluster), on: two)
       #expect(!clock.isGood)
       let preparation = Preparation(
         role: .master, version: Cluster.version, packages: PackageSpec())
       let prepared = try PrepareReport(
-        try await Cluster.run(.prepare(preparation), 2, cluster), on: two)
+        try await Cluster.run(preparation, 2, cluster), on: two)
       #expect(prepared.failure(on: two)?.disposition == .retry)
       try await Cluster.bootstrap(cluster)
       let generation = GenerateRequest(
         directory: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
         inputs: "f")
       let report = try GenerateReport(
-        try await Cluster.run(.generate(generation), 1, cluster), on: one)
+        try await Cluster.run(generation, 1, cluster), on: one)
       #expect(report.findings.map(\.parameter) == ["x"])
       let installation = Self.installation(.master)
-      let result = try await Cluster.run(.install(installation), 2, cluster)
+      let result = try await Cluster.run(InstallRequest(installation), 2, cluster)
       let refused = #expect(throws: ForgeError.self) {
-        try InstallReport(result, for: installation, on: two)
+        try InstallRequest(installation).report(of: result, on: two)
       }
       #expect(refused?.observed.contains("connection refused") == true)
     }
@@ -209,7 +209,7 @@ import Testing
         directory: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
         inputs: "f")
       return try GenerateReport(
-        try await connection.run(.generate(generation), timeout: .seconds(900)), on: one)
+        try await connection.run(generation, timeout: .seconds(900)), on: one)
     }
     #expect(report.value.findings.map(\.parameter) == ["master_list"])
   }

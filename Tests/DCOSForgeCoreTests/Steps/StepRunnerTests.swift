@@ -24,8 +24,8 @@ import Testing
 
   /// The step must fail, rather than pass as one that had nothing to do.
   @Test(arguments: [
-    StepAction.unplanned(StepID(.adopt, Samples.name("lxb001"))), .pool(on: "nowhere"),
-    .join(Samples.name("lxb009")),
+    StepAction.plain(StepID(.adopt, Samples.name("lxb001"))),
+    .plain(StepID(.pool, on: "nowhere")), .plain(StepID(.join, Samples.name("lxb009"))),
   ])
   func stepForUnknownNodeOrHypervisorThrowsInternalError(_ action: StepAction) throws {
     let step = PlannedStep(action, reason: "", limit: .seconds(9))

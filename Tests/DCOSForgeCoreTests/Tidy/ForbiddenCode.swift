@@ -83,7 +83,7 @@ extension ForbiddenCode {
         core + "Adapters/Libvirt/QueueExecutor.swift", "DispatchQueue",
         because: "libvirt's calls block, on a queue of their own"),
       Exception(
-        core + "Adapters/State/Blocking.swift", "DispatchQueue",
+        core + "Adapters/Files/Blocking.swift", "DispatchQueue",
         because: "reading a large file blocks"),
       Exception(
         core + "Adapters/SSH/LoopbackSocket.swift", "DispatchQueue",
@@ -172,6 +172,12 @@ extension ForbiddenCode {
       $0.isUnder("Sources") && !["Libvirt", "LibvirtXML", "World"].contains($0.directory)
         && $0.path != core + "Operations/ClusterAccess/MetadataWriter.swift"
     }, exceptions: [])
+
+  static let errorTexts = ForbiddenCode(
+    code: ["summary", "observed", "note"].flatMap { field in
+      ["contains", "hasPrefix", "hasSuffix"].map { ".\(field).\($0)(" }
+    } + ["error.summary ==", "error.summary !="],
+    covers: { $0.isUnder("Sources") }, exceptions: [])
 
   /// The rule that programs start through `Configuration.program`, which chooses their environment.
   static let programs = ForbiddenCode(

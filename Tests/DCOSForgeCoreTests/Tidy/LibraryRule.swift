@@ -3,7 +3,7 @@
 enum LibraryRule {
   private static let importers = [
     "CLibvirt": "Libvirt", "CSSH2": "SSH", "CYAML": "Configuration", "CKeys": "Keys",
-    "CCrypto": "Support", "CTerminal": "DCOSForge", "CZlib": "NodeProtocol",
+    "CCrypto": "Support", "CTerminal": "DCOSForge", "CZlib": "Files",
   ]
 
   static func findings(_ repository: Repository) -> [TidyFinding] {

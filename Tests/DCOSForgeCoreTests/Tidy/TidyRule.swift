@@ -28,6 +28,9 @@ struct TidyRule: Sendable, CustomTestStringConvertible {
     TidyRule(name: "programs start with a chosen environment") {
       ForbiddenCode.programs.findings(in: $0)
     },
+    TidyRule(name: "errors are told apart by their codes") {
+      ForbiddenCode.errorTexts.findings(in: $0)
+    },
     TidyRule(name: "nothing is forced") { ForbiddenCode.forced.findings(in: $0) },
     TidyRule(name: "every declaration is used", findings: UnusedRule.findings),
     TidyRule(name: "every link leads somewhere", findings: LinkRule.findings),

@@ -39,13 +39,8 @@ struct TidySample: Sendable, CustomTestStringConvertible {
   }
 
   @Test func unusedDeclarationRuleReportsAnExemptionForADeclarationThatIsUsed() {
-    let repository = Repository([
-      "Sources/A.swift": "func suspend() {}\nlet validate = 1\nsuspend()\n_ = validate",
-      "Tests/A.swift": "suspend()",
-    ])
-    let found = UnusedRule.findings(repository).map(\.message)
-    for name in ["suspend", "validate"] {
-      #expect(found.contains { $0.hasPrefix("\(name) needs no exception") })
-    }
+    let found = UnusedRule.findings(
+      Repository(["Sources/A.swift": "let validate = 1\n_ = validate"]))
+    #expect(found.contains { $0.message.hasPrefix("validate needs no exception") })
   }
 }

@@ -51,6 +51,11 @@ extension TidySample {
       planted: ["Sources/A.swift": "host.setMetadata(a, uuid: b)"],
       found: ["Sources/A.swift:1: .setMetadata("], clean: ["Sources/A.swift": "writer.write(a)"]),
     TidySample(
+      rule: "errors are told apart by their codes",
+      planted: ["Sources/A.swift": "error.summary.hasPrefix(a)"],
+      found: ["Sources/A.swift:1: .summary.hasPrefix("],
+      clean: ["Sources/A.swift": "error.code == .diskFull"]),
+    TidySample(
       rule: "destructive calls go through the loss gate",
       planted: ["Sources/A.swift": "host.deleteVolume(a, in: b)"],
       found: ["Sources/A.swift:1: .deleteVolume("],
@@ -104,8 +109,7 @@ extension TidySample {
         enum E: String { case a, b }
         struct S: Encodable { let x = 1 }
         f("\\(E.self) \\(S())")
-        func suspend() {}
-        """, "Tests/A.swift": "suspend()",
+        """
       ]),
     TidySample(
       rule: "refusals have remedies, which say what they erase",

@@ -10,23 +10,12 @@ enum UnusedRule {
     "color": "ArgumentParser, which accepts the flag", "noColor": "Console, before parsing",
   ]
 
-  /// The names that only tests use, each with the reason why it is declared in `Sources`.
-  static let usedByTests = [
-    "loseDisks": "tests take a simulated node's disks away",
-    "reinstallHypervisor": "tests take libvirt's definitions away",
-    "applyAccident": "the random operator makes the mistakes of a real one",
-    "plantLease": "tests put the lease of another run into the simulated world",
-    "suspend": "LibvirtHypervisorTests pause a domain that is to be resumed",
-  ]
-
   static func findings(_ repository: Repository) -> [TidyFinding] {
     let unused = unusedInSources(repository)
     let tests = used(unused.keys, in: repository.swift(under: "Tests"))
-    let inTests = unused.filter { tests.contains($0.key) && usedByTests[$0.key] == nil }
+    let inTests = unused.filter { tests.contains($0.key) }
     let nowhere = unused.filter { !tests.contains($0.key) }
-    let unneededExceptions =
-      usedElsewhere.filter { unused[$0.key] == nil }
-      + usedByTests.filter { unused[$0.key] == nil || !tests.contains($0.key) }
+    let unneededExceptions = usedElsewhere.filter { unused[$0.key] == nil }
     let found =
       nowhere.filter { usedElsewhere[$0.key] == nil }.flatMap(\.value)
       + inTests.filter { usedElsewhere[$0.key] == nil }.flatMap(\.value).map {

@@ -1,9 +1,9 @@
 import Foundation
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeKeys
 @testable import ForgeModel
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples

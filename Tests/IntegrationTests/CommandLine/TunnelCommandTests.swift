@@ -1,10 +1,10 @@
 import Foundation
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
@@ -223,7 +223,7 @@ struct TunnelCommandTests {
   }
 
   @Test func relayWorksInABashWithoutSockets() async throws {
-    let script = String(decoding: PackageResources.relay_sh, as: UTF8.self)
+    let script = NodeScript.file("relay.sh")
     try await expectSuccess(
       of: "relay=\(("bash_has_sockets() { false; }\n" + script).shellQuoted)\n" + #"""
         bash -c "$relay" relay 10.9.0.2 80 >out < <(printf 'GET / HTTP/1.0\r\n\r\n'; sleep 600)

@@ -29,10 +29,13 @@ import Testing
       apps: WorkloadSamples.apps + String(repeating: " ", count: Workloads.byteLimit - 10_000),
       jobs: WorkloadSamples.jobs + String(repeating: " ", count: 10_000))
     let size = result.standardOutput.utf8.count
-    #expect(size < NodeTask.ask(.workloads, at: master.address).outputLimit)
+    #expect(size < QueryRequest<Workloads>(at: master.address).outputLimit)
     let workloads = try Workloads(result, on: master)
     #expect(workloads.definitions == WorkloadSamples.workloads(jobs: nil).definitions)
     #expect(workloads.failures[.job]?.contains("exceed the limit of 64 MB") == true)
-    #expect(!ExportText(workloads, directory: "").lines.contains { $0.hasPrefix("No exported") })
+    #expect(
+      !ExportResult(Samples.spec, workloads, directory: "").lines.contains {
+        $0.hasPrefix("No exported")
+      })
   }
 }

@@ -3,6 +3,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
+@testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 
 @Suite(.limited(.io), .needs(.sandbox)) struct AttributeScriptTests {
@@ -26,13 +27,13 @@ import Testing
   ) async throws -> Bool {
     var request = AttributeRequest(part, text, role: .agent)
     request.zone = zone
-    return try await node.run(NodeTask.setAttributes(request).script, before: before).succeeded
+    return try await node.run(request.script, before: before).succeeded
   }
 
   private func record() async throws -> AttributeRecord {
-    let script = NodeScript(files: [PackageResources.attributes_sh]).text
+    let script = NodeScript.libraries(["attributes"])
     let result = try await node.run(script + "\nprint_attributes dcos-mesos-slave.service; finish")
-    return try NodeReport(result, of: "", on: "").record(AttributeRecord.kind, of: "", on: "")
+    return try NodeReport(result, of: "", on: "").record(AttributeRecord.kind)
   }
 
   @Test func replacingMesosAttributesStopsTheAgentAndRemovesItsIDButKeepsItsResources() async throws
@@ -75,7 +76,7 @@ import Testing
     try node.write(own, "MESOS_WORK_DIR=/public\nMESOS_ATTRIBUTES=x:1\n")
     try node.write("public/meta/slaves/latest", "S1")
     let request = AttributeRequest(.replace, "x:2", role: .publicAgent)
-    #expect(try await node.run(NodeTask.setAttributes(request).script).succeeded)
+    #expect(try await node.run(request.script).succeeded)
     #expect(node.read(own) == "MESOS_WORK_DIR=/public\n\nMESOS_ATTRIBUTES='x:2'\n")
     #expect(node.read("public/meta/slaves/latest") == nil && node.read(latest) == "S0")
   }

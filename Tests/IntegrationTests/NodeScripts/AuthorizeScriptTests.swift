@@ -29,9 +29,9 @@ import Testing
     before: String = ""
   ) async throws -> String {
     let result = try await sandbox.run(
-      NodeTask.authorize(key: key, account: account, claim: claim).script, before: before)
+      AuthorizeRequest(key: key, account: account, claim: claim).script, before: before)
     let reply: Authorized = try NodeReport(result, of: "letting in")
-      .record("authorized", of: "letting in")
+      .record("authorized")
     return reply.state
   }
 

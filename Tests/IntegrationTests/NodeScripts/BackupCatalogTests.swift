@@ -1,10 +1,10 @@
 import FoundationEssentials
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSandboxes

@@ -24,9 +24,9 @@ import Testing
     init() async throws { box = try await BackupSandbox() }
 
     func run(
-      _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
+      _ task: any NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
     ) async throws(ForgeError) -> CommandResult {
-      guard case .backUp(let request) = task else {
+      guard let request = task as? BackupRequest else {
         let states = [("follower", "19"), ("follower", "19"), ("leader", "1a")]
         let servers = zip(Samples.spec.nodes(.master), states).map {
           ZooKeeperResponse.Record(
@@ -53,7 +53,7 @@ import Testing
     }
 
     func stream(
-      _ task: NodeTask, input: CommandInput?, timeout: Duration,
+      _ task: any NodeTask, input: CommandInput?, timeout: Duration,
       output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
     ) async throws(ForgeError) -> CommandResult.Status { throw .stopped }
 

@@ -31,7 +31,7 @@ import Testing
   }
 
   private func run(_ part: MesosRepair, after command: String = "") async throws -> CommandResult {
-    try await node.run(command + "\n" + NodeTask.repairMesos(part).script)
+    try await node.run(command + "\n" + part.script)
   }
 
   @Test func savedAgentCheckpointIsRestoredOnNewSystemDisk() async throws {
@@ -66,8 +66,8 @@ import Testing
   func listVolumesOmitsPersistentVolumesOnDataDisks(isMounted: Bool) async throws {
     let mount =
       "mount -t tmpfs none /var/lib/mesos && mkdir -p /\(Self.work)/{meta,volumes/roles/db/b}"
-    let result = try await run(
-      .listVolumes(mounts: ["/var/lib/mesos"]), after: isMounted ? mount : "")
+    let script = VolumesRequest.onSystemDisk(mounts: ["/var/lib/mesos"]).script
+    let result = try await node.run((isMounted ? mount : "") + "\n" + script)
     let volumes = try SystemVolumes(result, on: Samples.name("lxb001"))
     #expect(volumes.ids == (isMounted ? [] : ["a b#1"]))
   }
@@ -75,7 +75,8 @@ import Testing
   @Test func listVolumesRejectsSymlinkedWorkDirectory() async throws {
     let link =
       "mount -t tmpfs none /dcos && mv /var/lib/mesos /dcos/ && ln -s /dcos/mesos /var/lib/mesos"
-    let result = try await run(.listVolumes(mounts: ["/dcos"]), after: link)
+    let result = try await node.run(
+      link + "\n" + VolumesRequest.onSystemDisk(mounts: ["/dcos"]).script)
     #expect(!result.succeeded && result.standardError.contains("set MESOS_WORK_DIR"))
   }
 

@@ -27,10 +27,11 @@ import Testing
   private func wait(
     on node: NodeSpec = Samples.spec.nodes[1], limit: Int = 600, before: String = ""
   ) async throws -> CloudInitReport {
-    let script = NodeTask.awaitCloudInit.script
+    let script = CloudInitRequest(for: node).script
       .replacing("cloud_init_limit='3600'", with: "cloud_init_limit=\(limit)")
       .replacing("try % 10", with: "try % 1")
-    return try CloudInitReport(await sandbox.run(script, before: before), on: node)
+    return try CloudInitRequest(for: node).report(
+      of: await sandbox.run(script, before: before), on: node.name)
   }
 
   private func end(with errors: String...) throws {

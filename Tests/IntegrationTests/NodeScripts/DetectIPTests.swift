@@ -15,7 +15,7 @@ import Testing
   private func run(_ script: String, before: String = "") async throws -> [DetectIPReport.Record] {
     let sandbox = try NodeSandbox()
     return try DetectIPReport(
-      await sandbox.run(NodeTask.detectIP(script: script).script, before: before),
+      await sandbox.run(DetectIPRequest(script).script, before: before),
       on: Samples.name("lxzk01")
     ).runs
   }

@@ -15,9 +15,10 @@ import Testing
     try sandbox.node.write("var/stub/server.py", InstallSandbox.server)
     let ports = (8000..<8300).map { NodePort(agent.address, $0) }
     let result = try await sandbox.node.run(
-      NodeTask.probePorts(ports).script,
+      PortsRequest(ports).script,
       before: [8001, 8250].map { sandbox.start("http", "\(agent.address):\($0)") }.joined())
-    #expect(try PortsReport(result, asked: ports, on: agent.name).open == [ports[1], ports[250]])
+    #expect(
+      try PortsRequest(ports).report(of: result, on: agent.name).open == [ports[1], ports[250]])
   }
 
   @Test func heldAgentIsStartedAgainOnlyByItsRelease() async throws {
@@ -25,7 +26,7 @@ import Testing
     try node.link(["sync"])
     try node.unit("dcos-mesos-slave", active: "active")
     func calls(of part: MesosRepair) async throws -> [String] {
-      #expect(try await node.run(NodeTask.repairMesos(part).script).succeeded)
+      #expect(try await node.run(part.script).succeeded)
       return try node.takeCalls().filter { $0.contains(#/ st(op|art) /#) }
     }
     let dropIn = "etc/systemd/system/dcos-mesos-slave.service.d/drained.conf"

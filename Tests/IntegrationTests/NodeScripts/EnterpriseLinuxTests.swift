@@ -21,7 +21,7 @@ import Testing
   func nodeScriptReadsALogFilePastANULOrInvalidByte(_ byte: String) async throws {
     let sandbox = try InstallSandbox()
     let result = try await sandbox.node.run(
-      NodeScript(files: [PackageResources.capture_sh]).text
+      NodeScript.libraries(["capture"])
         + "\nexceeds /log 8 && ! exceeds /log 9 && json_file /log && echo \"$REPLY\"",
       before: "printf 'begin\(byte)end' >/log")
     #expect(result.standardOutput.hasPrefix(byte == #"\0"# ? "\"begin?end" : "\"begin\u{FFFD}end"))
@@ -30,7 +30,7 @@ import Testing
   @Test(arguments: [1, 1000]) func nodeScriptPassesUTF8Unchanged(copies: Int) async throws {
     let text = String(repeating: "Umsätze 東京 می‌خواهم ", count: copies)
     let result = try await InstallSandbox().node.run(
-      NodeScript(files: [PackageResources.capture_sh]).text + "\njson_file /log; echo \"$REPLY\"",
+      NodeScript.libraries(["capture"]) + "\njson_file /log; echo \"$REPLY\"",
       before: "printf %s \(text.shellQuoted) >/log")
     #expect(result.standardOutput.hasPrefix("\"" + text))
   }
@@ -56,7 +56,7 @@ import Testing
     try sandbox.program("usr/local/sbin/journalctl", Self.journalctl)
     try sandbox.write("var/stub/entries", "\(entries)\n")
     let result = try await sandbox.run(
-      NodeTask.readLogs(LogRequest(units: ["a.service"], lines: lines)).script)
+      LogRequest(units: ["a.service"], lines: lines).script)
     let (found, reading) = LogReport.entries(in: result.standardOutput, of: PrepareFixtures.node)
     #expect(found.compactMap { Int($0.message) } == Array((1...entries).suffix(lines)))
     #expect(reading.isComplete && !reading.isTruncated && reading.faults.isEmpty)
@@ -87,13 +87,12 @@ import Testing
     try sandbox.answer("10.1.1.49:80", "/", "whole")
     let good = "http://10.1.1.49:80/"
     let refused = "http://10.1.1.49:81/"
-    let script = NodeScript(
-      [
-        ("names", .list(["a", "b", "c", "d"])), ("urls", .list([good, refused, good, refused])),
-        ("bodies", .list(["", "", "", ""])),
-      ], files: [PackageResources.capture_sh, PackageResources.requests_sh])
+    let variables: ScriptVariables = [
+      "names": ["a", "b", "c", "d"], "urls": [good, refused, good, refused],
+      "bodies": ["", "", "", ""],
+    ]
     let result = try await sandbox.node.run(
-      script.text + "\nmake_work_folder; send_requests; finish",
+      variables.text + NodeScript.body(of: "ask"),
       before: sandbox.start("http", "10.1.1.49:80"))
     let report = try NodeReport(result, of: "asking")
     let ok = Answer(status: 0, http: 200)
@@ -304,7 +303,7 @@ import Testing
     // The check that the locale works is disabled because the sandbox may not have that locale.
     let request = FactsRequest(
       role: .master, preparation: PrepareFixtures.preparation(), time: TimeSettings(servers: []))
-    let script = NodeTask.facts(request).script.replacing("! locale_works", with: "false")
+    let script = request.script.replacing("! locale_works", with: "false")
     let facts = try FactsReport(await sandbox.run(script), on: PrepareFixtures.node)
     #expect(facts.prerequisites.first { $0.item == "locale" }?.state == .satisfied)
   }

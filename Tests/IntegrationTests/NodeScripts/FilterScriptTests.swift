@@ -64,9 +64,9 @@ struct FilterScriptTests {
     try sandbox.link(["unshare", "nsenter", "ipset"])
     try sandbox.link(["iptables", "ip6tables"].flatMap { [$0, "\($0)-restore"] })
     try sandbox.unit("dcosforge-sets", active: "inactive", file: "enabled")
-    try sandbox.write("apply", NodeTask.setFilter(request ?? self.request()).script)
+    try sandbox.write("apply", (request ?? self.request()).script)
     try sandbox.write(
-      "state", NodeScript(files: [PackageResources.filter_sh]).text + "\nfilter_state")
+      "state", NodeScript.libraries(["filter"]) + "\nfilter_state")
     try sandbox.write("probe", Self.probe)
     let result = try await sandbox.run(
       """
@@ -126,7 +126,7 @@ struct FilterScriptTests {
     let other = FilterRequest(
       PacketFilter(Samples.spec), for: Samples.spec.nodes[1], ssh: Samples.spec.ssh,
       isRecorded: !keeps)
-    try sandbox.write("other", NodeTask.setFilter(other).script)
+    try sandbox.write("other", other.script)
     let connection = "\(Self.listed)>10.1.1.49>1000"
     let lines = try await run(
       "apply; iptables -t mangle -F; bash /other >/report; state; probe '\(connection)'",
@@ -237,7 +237,7 @@ struct FilterScriptTests {
   @Test func nodeInUseListsItsClientsAndIsClosedOnlyWithConsentEvenBehindCalico() async throws {
     let sandbox = try NodeSandbox()
     try sandbox.write("var/lib/dcosforge/generated", "inputs\n")
-    try sandbox.write("close", NodeTask.setFilter(request()).script)
+    try sandbox.write("close", request().script)
     try sandbox.write(
       "talk",
       """

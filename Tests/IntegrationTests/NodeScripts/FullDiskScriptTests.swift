@@ -1,10 +1,10 @@
 import FoundationEssentials
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
@@ -48,10 +48,11 @@ import Testing
     let (sandbox, server) = try mesosSandbox()
     let before = server + shortage.filling(full)
     let list = try await sandbox.node.run(
-      NodeTask.listAgents(at: master.address).script, before: before)
-    #expect(try AgentsReport(list, at: master.address, on: master.name).agents?.count == 3)
+      AgentsRequest(at: master.address).script, before: before)
+    #expect(
+      try AgentsRequest(at: master.address).report(of: list, on: master.name).agents?.count == 3)
     let summary = try await sandbox.node.run(
-      NodeTask.ask(.services, at: master.address).script, before: before)
+      QueryRequest<ServicesReport>(at: master.address).script, before: before)
     #expect(try ServicesReport(summary, on: master).services.map(\.name) == ["kafka"])
   }
 
@@ -72,18 +73,17 @@ import Testing
       python3 -c 'import tempfile; print(tempfile.gettempdir())'
       """
     let result = try await NodeSandbox().run(
-      NodeScript(files: [Array(script.utf8)]).text, before: shortage.filling())
+      NodeScript.file("prelude.sh") + script, before: shortage.filling())
     #expect(result.standardOutput == "bash\nmktemp\n/run\n", "\(result.standardError)")
   }
 
   @Test(arguments: Shortage.allCases)
   func scriptThatCannotWorkWithoutSpaceSaysSo(_ shortage: Shortage) async throws {
     let sandbox = try InstallSandbox()
-    let tasks: [NodeTask] = [
-      .detectIP(script: "#!/bin/sh\necho 10.1.1.49"), .runScript(Samples.script("true")),
-      .generate(
-        GenerateRequest(directory: "/root/dcos", installer: SHA256Sum(hashing: []), inputs: "a")),
-      .listAgents(at: master.address),
+    let tasks: [any NodeTask] = [
+      DetectIPRequest("#!/bin/sh\necho 10.1.1.49"), Samples.script("true"),
+      GenerateRequest(directory: "/root/dcos", installer: SHA256Sum(hashing: []), inputs: "a"),
+      AgentsRequest(at: master.address),
     ]
     try sandbox.node.write("root/dcos/dcos_generate_config.sh", "")
     for task in tasks {
@@ -138,9 +138,9 @@ import Testing
   ) async throws {
     let box = try await BackupSandbox()
     var request = BackupRequest(of: "dcos", master: master.address, includesData: true)
-    try box.node.write("var/stub/save", NodeTask.backUp(request).script)
+    try box.node.write("var/stub/save", request.script)
     request.onlyRemovesArchive = true
-    try box.node.write("var/stub/remove", NodeTask.backUp(request).script)
+    try box.node.write("var/stub/remove", request.script)
     let result = try await box.node.run(
       """
       bash /var/stub/save && cp \(place.parent)/dcosforge/backup.tar.gz /var/stub/
@@ -159,7 +159,7 @@ import Testing
     let box = try await BackupSandbox()
     let request = BackupRequest(of: "dcos", master: master.address, includesData: true)
     let result = try await box.node.run(
-      NodeTask.backUp(request).script,
+      request.script,
       before: Self.partition(mebibytes: 100) + Self.memory(run: run, available: available)
         + Shortage.inodes.filling())
     let error = #expect(throws: ForgeError.self) { try BackupReport(result, on: master.name) }

@@ -34,7 +34,7 @@ import Testing
   private func script(_ inputs: String = "one", sum other: SHA256Sum? = nil) -> String {
     let generation = GenerateRequest(
       directory: "/root/dcos", installer: other ?? sum, inputs: inputs)
-    return NodeTask.generate(generation).script
+    return generation.script
   }
 
   private func run(
@@ -42,7 +42,7 @@ import Testing
   ) async throws -> (record: GenerateReport.Record, result: CommandResult) {
     let result = try await sandbox.node.run(script(inputs), before: before)
     let report = try NodeReport(result, of: "generating")
-    return (try report.record("generation", of: "generating"), result)
+    return (try report.record("generation"), result)
   }
 
   private var recorded: String? { sandbox.node.read("var/lib/dcosforge/generated") }
@@ -75,7 +75,7 @@ import Testing
         id: try #require(PackageID(id)), directory: "genconf/checks")
       request.proof = proof
       try sandbox.node.write("root/dcos/\(proof.root)/genconf/config.yaml", result)
-      let output = try await sandbox.node.run(NodeTask.generate(request).script)
+      let output = try await sandbox.node.run(request.script)
       return try GenerateReport(output, on: Samples.name("lxcm02"))
     }
     let one = "dcos-config--setup_1"
@@ -123,7 +123,7 @@ import Testing
     var wanted = GenerateRequest(directory: "/root/dcos", installer: sum, inputs: "two")
     wanted.releases = [DCOSVersion(1, 11, 2), DCOSVersion(1, 11, 4)]
     for state in ["generated", "current"] {
-      let result = try await sandbox.node.run(NodeTask.generate(wanted).script)
+      let result = try await sandbox.node.run(wanted.script)
       let report = try GenerateReport(result, on: Samples.name("lxcm02"))
       #expect(report.changed == (state == "generated"))
       #expect(report.scripts.map(\.release) == ["1.11.2", "1.11.4"])

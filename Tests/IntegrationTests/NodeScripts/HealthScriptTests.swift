@@ -54,7 +54,7 @@ import Testing
 
   private func health(before: String = "") async throws -> NodeHealth {
     let request = HealthRequest(role: .master, address: master.address, seconds: 60)
-    let result = try await sandbox.node.run(NodeTask.readHealth(request).script, before: before)
+    let result = try await sandbox.node.run(request.script, before: before)
     let seen = NodeObservation(
       machine: .domain(.running), reading: .success(try HealthReport(result, on: master.name)))
     return NodeHealth(seen, of: master, version: DCOSVersion(1, 11, 2), ClockComparison([]))
@@ -118,7 +118,7 @@ import Testing
       { (seconds: Int) async throws -> [String] in
         request.seconds = seconds
         let result = try await sandbox.node.run(
-          NodeTask.readHealth(request).script, before: servers.joined() + routes)
+          request.script, before: servers.joined() + routes)
         let report = try HealthReport(result, on: master.name)
         return report.failedPortProbes.map { "\($0.server):\($0.port) \($0.status) \($0.error)" }
           .sorted()
@@ -152,7 +152,7 @@ import Testing
       from: 11,
       { (seconds: Int) async throws -> [Int] in
         request.seconds = seconds
-        let result = try await sandbox.node.run(NodeTask.readHealth(request).script, before: before)
+        let result = try await sandbox.node.run(request.script, before: before)
         return try HealthReport(result, on: master.name).failedPortProbes.compactMap(
           \.lostPacketSize)
       }, until: { $0 == expected })
@@ -166,7 +166,7 @@ import Testing
     try sandbox.answer("10.1.1.49:5050", "/master/state-summary", "{}")
     let request = HealthRequest(role: .master, address: master.address, seconds: 60)
     let result = try await sandbox.node.run(
-      NodeTask.readHealth(request).script, before: sandbox.start("http", "10.1.1.49:5050"))
+      request.script, before: sandbox.start("http", "10.1.1.49:5050"))
     #expect(
       try HealthReport(result, on: master.name).probes[.mesosSummary]?.text
         == (elected == 1 ? "{}" : nil))
@@ -191,7 +191,7 @@ import Testing
     try sandbox.answer("10.1.1.49:5050", "/master/state-summary", summary)
     let request = HealthRequest(role: .master, address: master.address, seconds: 300)
     let result = try await sandbox.node.run(
-      NodeTask.readHealth(request).script, before: sandbox.start("http", "10.1.1.49:5050"))
+      request.script, before: sandbox.start("http", "10.1.1.49:5050"))
     struct Summary: Decodable {
       struct Agent: Decodable { var pid: String, active: Bool }
       var slaves: [Agent]

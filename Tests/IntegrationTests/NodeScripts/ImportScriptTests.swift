@@ -43,14 +43,14 @@ import Testing
     try node.write("etc/mesosphere/roles/master", "")
   }
 
-  private func run(_ task: NodeTask, before: String = "") async throws -> CommandResult {
+  private func run(_ task: any NodeTask, before: String = "") async throws -> CommandResult {
     let link =
       "ln -sfn /opt/mesosphere/packages/dcos-config--setup_ab /opt/mesosphere/active/dcos-config"
     return try await node.run(task.script, before: link + "\n" + before)
   }
 
   @Test func configurationIsRecoveredInFormatThatInstallerAccepts() async throws {
-    let own = try NodeDescription(try await run(.describe), on: "")
+    let own = try NodeDescription(try await run(DescriptionRequest()), on: Samples.name("n"))
     #expect(own.dcos == .installed(.master) && own.address == Samples.address("10.1.1.49"))
     #expect(
       own.active.version == DCOSVersion(2, 3, 0) && own.about.isEnterprise && !own.about.hasRecord)
@@ -72,7 +72,7 @@ import Testing
   }
 
   private func claim(_ adoption: Adoption) async throws -> AuthorizeReport {
-    try AuthorizeReport(try await run(.claim(adoption)), on: name)
+    try AuthorizeReport(try await run(adoption), on: name)
   }
 
   @Test func clusterLockIsWrittenOnlyToAnAdoptedNodeAndNeverOverwritesAnotherRunsLock() async throws
@@ -84,7 +84,7 @@ import Testing
         cluster: "a", uuid: uuid, holder: holder, origin: "x 'y' $z", renewalCount: 2, renewed: 9)
     }
     func send(_ request: LeaseRequest) async throws -> Lease? {
-      let report = try MaintenanceReport(try await run(.lease(request)), of: "", on: name)
+      let report = try MaintenanceReport(try await run(request), on: name)
       return Lease(line: report.detail, of: "a")
     }
     #expect(try await send(.write(lease("one"))) == nil)
@@ -106,7 +106,7 @@ import Testing
     other.oldInputs = "x 1"
     other.id = "id"
     #expect(try await claim(other).isNew)
-    let own = try NodeDescription(try await run(.describe), on: "")
+    let own = try NodeDescription(try await run(DescriptionRequest()), on: Samples.name("n"))
     #expect(own.about.claim == "b" && own.about.hasRecord)
     #expect(own.active.record.inputs == "x 3" && own.active.record.recordedID == "id")
   }
@@ -121,7 +121,7 @@ import Testing
     adoption.id = "dcos-config--setup_\(id)"
     _ = try await claim(adoption)
     let request = HealthRequest(role: .agent, address: Samples.address("127.0.0.1"), seconds: 60)
-    let output = try await run(.readHealth(request)).standardOutput
+    let output = try await run(request).standardOutput
     let active = ActiveConfiguration(NodeReport(reading: output))
     #expect(active?.files["config"] == (isPrinted ? Array(Self.config.utf8) : nil))
   }
@@ -135,7 +135,7 @@ import Testing
     _ = try await claim(adoption)
     let request = HealthRequest(role: .agent, address: Samples.address("127.0.0.1"), seconds: 60)
     let result = try await run(
-      .readHealth(request), before: "touch -d tomorrow /opt/mesosphere/bin/detect_ip")
+      request, before: "touch -d tomorrow /opt/mesosphere/bin/detect_ip")
     let active = try #require(ActiveConfiguration(NodeReport(reading: result.standardOutput)))
     let genconf = try RecoveredGenconf(active.files, of: "")
     #expect(genconf.originalScripts["genconf/ip-detect"] == Array("#!/bin/sh\necho \"a\"\n".utf8))
@@ -152,7 +152,7 @@ import Testing
       "opt/mesosphere/etc/expanded.config.json",
       "{\n  \"bootstrap_variant\":\"\(variant)\",\n  \"provider\":\"\(provider)\"\n}")
     try node.write("etc/mesosphere/roles/\(provider)_master", "")
-    let own = try NodeDescription(try await run(.describe), on: "")
+    let own = try NodeDescription(try await run(DescriptionRequest()), on: Samples.name("n"))
     #expect(own.dcos == .installed(.master) && own.about.isEnterprise == (variant == "ee"))
     #expect(own.about.provider == (provider == "aws" ? "aws" : ""))
   }
@@ -161,27 +161,29 @@ import Testing
     try node.write("opt/mesosphere/environment", "# Pkgpanda\nOWN=10.1.1.7\n")
     try node.program("opt/mesosphere/bin/own-address", "echo $OWN")
     try node.program("opt/mesosphere/bin/detect_ip", "own-address")
-    let own = try NodeDescription(try await run(.describe), on: "")
+    let own = try NodeDescription(try await run(DescriptionRequest()), on: Samples.name("n"))
     #expect(own.address == Samples.address("10.1.1.7"))
   }
 
   @Test func listOfCustomCheckProgramsExcludesPkginfoFile() async throws {
-    let none = try NodeDescription(try await run(.describe), on: "").active
+    let none = try NodeDescription(try await run(DescriptionRequest()), on: Samples.name("n"))
+      .active
     #expect(!none.hasCheckDirectory)
     try node.write("opt/mesosphere/active/custom-check-bins/pkginfo.json", "{}")
-    let empty = try NodeDescription(try await run(.describe), on: "").active
+    let empty = try NodeDescription(try await run(DescriptionRequest()), on: Samples.name("n"))
+      .active
     #expect(empty.hasCheckDirectory && empty.checkPrograms.isEmpty)
     try node.write("opt/mesosphere/active/custom-check-bins/disk", "x")
-    let own = try NodeDescription(try await run(.describe), on: "")
+    let own = try NodeDescription(try await run(DescriptionRequest()), on: Samples.name("n"))
     #expect(own.active.checkPrograms == ["disk": SHA256Sum(hashing: Array("x".utf8))])
   }
 
   @Test func bootstrapURLPasswordAppearsInNoArgumentOrErrorMessage() async throws {
     try node.program("usr/local/bin/curl", #"echo "$*" >>/var/arguments; exit 7"#)
     let url = "http://jo:s3cret@10.1.1.8:8080"
-    let result = try await run(.inspectServed(url: url))
+    let result = try await run(ServedInstallationRequest(url: url))
     let error = #expect(throws: ForgeError.self) {
-      try ServedInstallation(result, url: url, on: name)
+      try ServedInstallationRequest(url: url).report(of: result, on: name)
     }
     #expect(error?.summary == "cannot download http://10.1.1.8:8080/dcos_install.sh")
     #expect(node.read("var/arguments")?.contains("s3cret") == false)
@@ -195,8 +197,9 @@ import Testing
     try InstallSandbox.publish(
       ["dcos-config--setup_\(served)", "mesos--1"], in: "var/stub/served", of: node)
     let result = try await run(
-      .inspectServed(url: InstallSandbox.url), before: InstallSandbox.serve("/var/stub/served"))
-    let found = try? ServedInstallation(result, url: InstallSandbox.url, on: name)
+      ServedInstallationRequest(url: InstallSandbox.url),
+      before: InstallSandbox.serve("/var/stub/served"))
+    let found = try? ServedInstallationRequest(url: InstallSandbox.url).report(of: result, on: name)
     #expect(try found?.files == (isAccepted ? InstallSandbox.checksums(of: node) : nil))
   }
 }

@@ -46,15 +46,15 @@ import Testing
   ) async throws -> (state: String, result: CommandResult) {
     let wanted = installation ?? self.installation
     let result = try await sandbox.node.run(
-      NodeTask.install(wanted).script,
+      InstallRequest(wanted).script,
       before: InstallSandbox.serve("/var/stub/served") + "\n" + before)
     let record: InstallReport.Record = try NodeReport(result, of: "installing")
-      .record("install-result", of: "installing")
+      .record("install-result")
     return (record.state, result)
   }
 
   private func read(_ result: CommandResult) throws -> InstallReport {
-    try InstallReport(result, for: installation, on: Samples.name("lxzk01"))
+    try InstallRequest(installation).report(of: result, on: Samples.name("lxzk01"))
   }
 
   @Test func installerRunsOnceAndSecondRunChangesNothing() async throws {
@@ -131,7 +131,7 @@ import Testing
   @Test func installationSurvivesLostConnectionAndNextRunWaitsForItsResult() async throws {
     try sandbox.setStubBehavior(InstallSandbox.waitUntilLogIsFollowed + Self.good)
     let lost = try sandbox.simulateLostConnection(
-      NodeTask.install(installation).script, unit: "dcosforge-install")
+      InstallRequest(installation).script, unit: "dcosforge-install")
     let (state, result) = try await install(before: lost)
     #expect(state == "joined")
     #expect(try read(result).changed)
@@ -171,7 +171,7 @@ import Testing
   }
 
   @Test func installFailsWithAdviceWhenBootstrapServerIsDown() async throws {
-    let result = try await sandbox.node.run(NodeTask.install(installation).script)
+    let result = try await sandbox.node.run(InstallRequest(installation).script)
     let error = try #require(throws: ForgeError.self) { try read(result) }
     #expect(error.observed.contains("connection refused") && error.disposition == .retry)
     #expect(error.advice.contains("dcosforge-serve"))
@@ -194,7 +194,7 @@ import Testing
   func installRejectsInstallerWithWrongChecksum(_ text: String) async throws {
     try sandbox.node.write("var/stub/served/dcos_install.sh", text)
     let result = try await sandbox.node.run(
-      NodeTask.install(installation).script, before: InstallSandbox.serve("/var/stub/served"))
+      InstallRequest(installation).script, before: InstallSandbox.serve("/var/stub/served"))
     try expectRefusal(#expect(throws: ForgeError.self) { try read(result) })
     #expect(sandbox.node.read("var/lib/dcosforge/installed") == nil)
     #expect(try !sandbox.node.takeCalls().contains { $0.hasPrefix("systemd-run") })
@@ -207,7 +207,7 @@ import Testing
   func installerDoesNotRunIfAnyServedFileIsAltered(_ path: String) async throws {
     try sandbox.node.write("var/stub/served/\(path)", "altered")
     let result = try await sandbox.node.run(
-      NodeTask.install(installation).script, before: InstallSandbox.serve("/var/stub/served"))
+      InstallRequest(installation).script, before: InstallSandbox.serve("/var/stub/served"))
     let error = try #require(throws: ForgeError.self) { try read(result) }
     #expect(error.summary.hasPrefix("checksum mismatch") && error.observed == path)
     #expect(sandbox.runs.isEmpty && sandbox.node.read("var/lib/dcosforge/installed") == nil)
@@ -240,17 +240,17 @@ import Testing
     try sandbox.node.write("etc/systemd/system/multi-user.target.wants/dcos-setup.service", "")
     try sandbox.node.write("var/stub/served/dcos_install.sh", "echo other >>/var/stub/runs\n")
     let result = try await sandbox.node.run(
-      NodeTask.install(installation).script, before: InstallSandbox.serve("/var/stub/served"))
+      InstallRequest(installation).script, before: InstallSandbox.serve("/var/stub/served"))
     try expectRefusal(#expect(throws: ForgeError.self) { try read(result) })
   }
 
   @Test func preflightRejectsInstallerWithWrongChecksum() async throws {
     try sandbox.node.write("var/stub/served/dcos_install.sh", Self.installer + "\n")
     let result = try await sandbox.node.run(
-      NodeTask.preflight(installation).script, before: InstallSandbox.serve("/var/stub/served"))
+      PreflightRequest(installation).script, before: InstallSandbox.serve("/var/stub/served"))
     try expectRefusal(
       #expect(throws: ForgeError.self) {
-        try PreflightReport(result, for: installation, on: Samples.name("lxzk01"))
+        try PreflightRequest(installation).report(of: result, on: Samples.name("lxzk01"))
       })
   }
 
@@ -289,9 +289,9 @@ import Testing
   ) async throws -> PreflightReport {
     let wanted = installation ?? self.installation
     let result = try await sandbox.node.run(
-      NodeTask.preflight(wanted).script,
+      PreflightRequest(wanted).script,
       before: InstallSandbox.serve("/var/stub/served") + "\n" + before)
-    return try PreflightReport(result, for: wanted, on: Samples.name("lxzk01"))
+    return try PreflightRequest(wanted).report(of: result, on: Samples.name("lxzk01"))
   }
 
   private func check(_ text: String, status: Int = 0) throws {
@@ -336,7 +336,7 @@ import Testing
     if hadLeftovers { try sandbox.node.write("var/lib/dcos/exhibitor/myid", "1\n") }
     #expect(try await hasLeftovers() == hadLeftovers)
     let script = Samples.script("echo A=b >/var/lib/dcos/mesos-resources")
-    #expect(try await sandbox.node.run(NodeTask.runScript(script).script).succeeded)
+    #expect(try await sandbox.node.run(script.script).succeeded)
     #expect(try await hasLeftovers() == hadLeftovers)
     try sandbox.node.write("var/lib/dcos/mesos/master/replicated_log/LOG", "")
     #expect(try await hasLeftovers(), "a script may mount a disk with another cluster's state")

@@ -26,7 +26,7 @@ import Testing
   private func read(_ request: LogRequest, before: String = "") async throws -> (
     entries: [LogEntry], reading: LogReport
   ) {
-    let result = try await sandbox.run(NodeTask.readLogs(request).script, before: before)
+    let result = try await sandbox.run(request.script, before: before)
     #expect(result.succeeded, "\(result.standardError)")
     return LogReport.entries(
       in: result.standardOutput, of: node, container: request.container)
@@ -115,7 +115,7 @@ import Testing
     request.follows = true
     // The script runs in the background, so that its output can be read while `journalctl` is still
     // sleeping.
-    try sandbox.write("var/stub/script", NodeTask.readLogs(request).script)
+    try sandbox.write("var/stub/script", request.script)
     let result = try await sandbox.run(
       """
       bash /var/stub/script >/out 2>&1 &
@@ -134,7 +134,7 @@ import Testing
   ) {
     let request = EvidenceRequest(
       role: role, version: DCOSVersion(1, 11, 2), address: Samples.address("10.1.1.49"))
-    let result = try await sandbox.run(NodeTask.collectEvidence(request).script, before: before)
+    let result = try await sandbox.run(request.script, before: before)
     #expect(result.succeeded, "\(result.standardError)")
     let reading = EvidenceReport(result.standardOutput)
     let parts = Dictionary(reading.parts.map { ($0.name, $0) }) { first, _ in first }

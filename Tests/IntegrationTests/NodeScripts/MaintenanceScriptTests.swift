@@ -34,7 +34,7 @@ import Testing
   private func setUp(blkid: String, isReadable: Bool = true) async throws -> CommandResult {
     try node.program("usr/local/sbin/blkid", blkid)
     try node.program("usr/local/sbin/head", isReadable ? "true" : "false")
-    return try await node.run(NodeTask.setUpDisks(DiskSetup([Self.disk], role: .agent)).script)
+    return try await node.run(DiskSetup([Self.disk], role: .agent).script)
   }
 
   @Test func blankDataDiskIsFormattedAndIsMountedBeforeDockerStarts() async throws {
@@ -73,7 +73,7 @@ import Testing
     var setup = DiskSetup([Self.disk], role: .agent)
     setup.kept = [Self.disk.serial]
     let result = try await node.run(
-      "touch -d 2001-01-01 /run/dcosforge-disk/file\n" + NodeTask.setUpDisks(setup).script)
+      "touch -d 2001-01-01 /run/dcosforge-disk/file\n" + setup.script)
     #expect(result.succeeded == !isBlank, "\(result.standardError)")
     #expect(!calls.contains("mkfs") && node.read("run/dcosforge-disk/file") == "kept")
     #expect(node.read("run/dcosforge-disk/new") == (isBlank ? nil : "image"))
@@ -118,7 +118,7 @@ import Testing
   @Test func emptyMountPointOfADataDiskIsNotMistakenForAnEarlierDCOSInstallation() async throws {
     let mount = "var/lib/dcos/exhibitor/zookeeper/transactions"
     let script =
-      NodeScript(files: [PackageResources.dcos_sh]).text + "\nholds_leftovers /var/lib/dcos"
+      NodeScript.libraries(["dcos"]) + "\nholds_leftovers /var/lib/dcos"
     try node.makeDirectory(mount)
     #expect(try await node.run(script).succeeded)
     try node.write("var/lib/dcosforge/mounts", "/data /\(mount)\n")
@@ -132,8 +132,8 @@ import Testing
     for file in ["snapshot/myid", "snapshot/version-2/snapshot.0", "transactions/version-2/log.1"] {
       try node.write("\(data)/\(file)", "x")
     }
-    let result = try await node.run(NodeTask.repairZooKeeper(.reset).script)
-    let report = try MaintenanceReport(result, of: "resetting", on: Samples.name("lxzk01"))
+    let result = try await node.run(ZooKeeperRepair.reset.script)
+    let report = try MaintenanceReport(result, on: Samples.name("lxzk01"))
     let kept = try #require(report.detail.split(separator: "/").last)
     #expect(node.read("\(data)/transactions/\(kept)/log.1") == "x")
     #expect(node.read("\(data)/snapshot/\(kept)/snapshot.0") == "x")
@@ -150,7 +150,7 @@ import Testing
     try node.write("var/calls", "")
     var setup = DiskSetup([Self.disk], role: .agent)
     setup.replacesLost = isLost
-    #expect(try await node.run(NodeTask.setUpDisks(setup).script).succeeded == isLost)
+    #expect(try await node.run(setup.script).succeeded == isLost)
     #expect(calls.contains("mkfs") == isLost)
   }
 
@@ -191,7 +191,7 @@ import Testing
     try node.link(["cmp"])
     try node.write("\(data)/snapshot.1", snapshot)
     for (file, epoch) in zip(files, epochs) { try node.write(file, epoch) }
-    #expect(try await node.run(NodeTask.repairZooKeeper(.repairEpochs).script).succeeded)
+    #expect(try await node.run(ZooKeeperRepair.repairEpochs.script).succeeded)
     #expect(files.map(node.read) == expected && node.read("\(data)/snapshot.1") == snapshot)
   }
 
@@ -215,14 +215,14 @@ import Testing
       """)
     #expect(try await node.run("python3 /log.py >/\(data)/transactions/version-2/log.1").succeeded)
     let volumes = (1...4).map { "a#b#u-\($0)" }
-    let result = try await node.run(NodeTask.repairZooKeeper(.listUnknown(volumes: volumes)).script)
+    let result = try await node.run(UnknownVolumesRequest(among: volumes).script)
     #expect(try SystemVolumes(result, on: Samples.name("m1")).ids == Array(volumes[1...]))
   }
 
   @Test func agentListsTheVolumesOfItsCheckpointOrFails() async throws {
     func volumes(after change: String) async throws -> [String]? {
       #expect(try await node.run("cd /var/lib/mesos/slave && " + change).succeeded)
-      let result = try await node.run(NodeTask.repairMesos(.listCheckpointedVolumes).script)
+      let result = try await node.run(VolumesRequest.checkpointed.script)
       return try? SystemVolumes(result, on: Samples.name("a1")).ids
     }
     try node.makeDirectory("var/lib/mesos/slave")
@@ -236,7 +236,7 @@ import Testing
     #expect(try await volumes(after: bytes + " | head -c 20 >meta/resources/resources.info") == nil)
     #expect(try await volumes(after: "rm -r /var/lib/mesos") == [], "the agent has never started")
     try node.write("var/lib/dcos/mesos-resources", "")
-    #expect(try await !node.run(NodeTask.repairMesos(.listCheckpointedVolumes).script).succeeded)
+    #expect(try await !node.run(VolumesRequest.checkpointed.script).succeeded)
   }
 
   @Test(arguments: [true, false])

@@ -17,7 +17,7 @@ import Testing
   }
 
   private func run(_ repair: MesosRepair) async throws -> CommandResult {
-    try await node.run(NodeTask.repairMesos(repair).script)
+    try await node.run(repair.script)
   }
 
   @Test(arguments: ["", "its own entries"])

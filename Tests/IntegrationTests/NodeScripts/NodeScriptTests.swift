@@ -19,13 +19,11 @@ import Testing
 
   @Test(.needs(.namespaces), arguments: hostile)
   func anyStringSurvivesShellQuotingAndJSONEncoding(_ text: String) async throws {
-    let script = NodeScript(
-      [("value", .text(text)), ("all", .list(["a b", text, ""]))],
-      files: [
-        Array(#"json v value "$value""#.utf8),
-        Array(#"for each in "${all[@]}"; do json l value "$each"; done; finish"#.utf8),
-      ])
-    let report = try NodeReport(await LocalScript.run(script.text), of: "echo")
+    let variables: ScriptVariables = ["value": text, "all": ["a b", text, ""]]
+    let script =
+      variables.text + NodeScript.file("prelude.sh")
+      + #"json v value "$value"; for each in "${all[@]}"; do json l value "$each"; done; finish"#
+    let report = try NodeReport(await LocalScript.run(script), of: "echo")
     #expect(report.records("v") == [Value(value: text)])
     #expect(report.records("l") == ["a b", text, ""].map(Value.init))
   }
@@ -34,8 +32,8 @@ import Testing
     async throws
   {
     let hostile = #"$'a\xff\xc3z\xed\xa0\x80\xe2\x82\xac\xf5\xc0\xaf'"#
-    let script = NodeScript(files: [Array("json v value \(hostile); finish".utf8)])
-    let report = try NodeReport(await LocalScript.run(script.text), of: "echo")
+    let script = NodeScript.file("prelude.sh") + "json v value \(hostile); finish"
+    let report = try NodeReport(await LocalScript.run(script), of: "echo")
     let bad = "\u{fffd}"
     #expect(
       report.records("v")
@@ -43,7 +41,7 @@ import Testing
   }
 
   @Test(.needs(.root)) func scriptFailsWhenNotRunAsRoot() async throws {
-    let script = NodeScript(files: [Array("finish\n".utf8)]).text
+    let script = NodeScript.file("prelude.sh") + "finish\n"
     let result = try await LocalScript.run(script, prefix: ["/usr/bin/setpriv", "--reuid=65534"])
     #expect(result.status == .exited(1))
     #expect(result.standardError.contains("must run as root"))

@@ -85,7 +85,7 @@ import Testing
         UpgradeScript(release: $0, target: "1.11.1\(number)", path: "/upgrade.sh", sum: sum)
       })
     let result = try await sandbox.node.run(
-      NodeTask.upgrade(upgrade).script, before: InstallSandbox.serve("/var/stub/served"))
+      upgrade.script, before: InstallSandbox.serve("/var/stub/served"))
     return try UpgradeReport(result, on: Samples.name("lxzk01"))
   }
 

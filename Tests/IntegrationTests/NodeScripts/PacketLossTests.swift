@@ -17,7 +17,7 @@ import Testing
       role: .master, address: master.address, peers: [peer], pingsPeers: pings, seconds: 60)
     let sandbox = try InstallSandbox()
     let result = try await sandbox.node.run(
-      NodeTask.readHealth(request).script, before: "ip address add \(peer)/32 dev lo")
+      request.script, before: "ip address add \(peer)/32 dev lo")
     let echoes = try HealthReport(result, on: master.name).echoes
     #expect(Set(echoes.map(\.peer)) == (pings ? [peer] : []))
   }

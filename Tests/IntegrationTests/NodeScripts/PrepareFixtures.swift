@@ -32,7 +32,7 @@ enum PrepareFixtures {
     before: String = ""
   ) async throws -> [String: PrerequisiteRecord] {
     // The pauses between retries are removed to keep the tests fast.
-    let script = NodeTask.prepare(preparation).script
+    let script = preparation.script
       .replacing("lock_patience=300", with: "lock_patience=\(lockTimeout)")
       .replacing("yum_pauses=(5 15)", with: "yum_pauses=(0 0)").replacing(
         "sleep 5", with: "sleep 0")
@@ -50,7 +50,7 @@ enum PrepareFixtures {
   ) async throws -> FactsReport {
     let request = FactsRequest(
       role: preparation.role, preparation: preparation, time: time, serving: serving)
-    let result = try await sandbox.run(NodeTask.facts(request).script, before: before)
+    let result = try await sandbox.run(request.script, before: before)
     return try FactsReport(result, on: node)
   }
 }

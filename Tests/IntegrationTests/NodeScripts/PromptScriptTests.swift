@@ -136,7 +136,7 @@ import Testing
       case .restartMesosDNS:
         sandbox.start("http", "127.0.0.1:8123") + sandbox.start("http", "127.0.0.1:5050")
       }
-    let script = NodeTask.prompt(request).script.replacing(
+    let script = request.script.replacing(
       #/\nlimit='?10'?\n/#, with: "\nlimit=\(spoiler == nil ? 300 : 0)\n")
     let peers = request.masters.suffix(servingPeers).map {
       sandbox.start("zookeeper", "\($0):2181", "Zxid: 0x1\nMode: follower\n")
@@ -144,7 +144,7 @@ import Testing
     let result = try await node.run(
       script, before: ([servers, test.setup, spoiler ?? also] + peers).joined(separator: "\n"))
     #expect(result.succeeded && result.standardError.isEmpty, "\(result.standardError)")
-    return (PromptRecord.all(in: result), try node.takeCalls())
+    return (request.report(of: result, on: Samples.name("lxzk01")), try node.takeCalls())
   }
 
   @Test(arguments: cases) func promptIsSentOnceItsConditionsHold(test: Case) async throws {

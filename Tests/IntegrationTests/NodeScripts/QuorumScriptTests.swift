@@ -28,7 +28,7 @@ import Testing
     // script treats the last as its own.
     let addresses = ["10.1.1.50", "10.1.1.51", "10.1.1.52", "10.1.1.49"].map(Samples.address)
     let result = try await sandbox.node.run(
-      NodeTask.readQuorum(masters: addresses).script,
+      QuorumRequest(masters: addresses).script,
       before: sandbox.start("zookeeper", "10.1.1.49:2181", "Zxid: 0x2\nMode: leader\n")
         + sandbox.start("zookeeper", "10.1.1.50:2181")
         + sandbox.start("http", "10.1.1.49:8181") + "ip address add 10.1.1.51/32 dev lo")
@@ -50,7 +50,7 @@ import Testing
   func quorumScriptReportsConnectionResetAsUnreachable(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     let result = try await sandbox.node.run(
-      NodeTask.readQuorum(masters: [master.address]).script,
+      QuorumRequest(masters: [master.address]).script,
       before: sandbox.start("reset", "10.1.1.49:2181"))
     let reading = try QuorumReport(result, on: master.name)
     #expect(reading.servers[master.address] == .unreachable("Connection reset by peer"))
@@ -64,7 +64,7 @@ import Testing
     try sandbox.node.write("etc/hosts", "10.1.1.49 \(name)\n")
     let answer = "Mode: leader\nzk_server_state\tleader\nzk_synced_followers\t2\n"
     let result = try await sandbox.node.run(
-      NodeTask.readQuorum(masters: [master.address]).script,
+      QuorumRequest(masters: [master.address]).script,
       before: sandbox.start("zookeeper", "10.1.1.49:2181", answer))
     let reading = try QuorumReport(result, on: master.name)
     #expect(reading.hasStaticBackend == (backend == "STATIC" && name == "localhost"))
@@ -73,7 +73,7 @@ import Testing
 
   @Test func quorumScriptSkipsExhibitorOnNodeWhoseAddressIsNotInMasterList() async throws {
     let result = try await sandbox.node.run(
-      NodeTask.readQuorum(masters: [Samples.address("10.1.1.4")]).script)
+      QuorumRequest(masters: [Samples.address("10.1.1.4")]).script)
     let reading = try QuorumReport(result, on: master.name)
     #expect(reading.observer == nil && reading.exhibitor == .failed("not queried"))
   }

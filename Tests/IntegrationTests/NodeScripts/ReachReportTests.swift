@@ -17,7 +17,7 @@ import Testing
     let peers = ["127.0.0.1", "192.0.2.7"].map(Samples.address)
     let sandbox = try NodeSandbox()
     let result = try await sandbox.run(
-      NodeTask.reachPeers(peers).script)
+      ReachRequest(peers).script)
     let report = try ReachReport(result, on: node)
     let answers = Dictionary(uniqueKeysWithValues: report.peers.map { ($0.address, $0) })
     #expect(answers["127.0.0.1"]?.large == true)

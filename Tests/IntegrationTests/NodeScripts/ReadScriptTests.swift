@@ -28,7 +28,7 @@ import Testing
     let request = EvidenceRequest(
       role: .master, version: DCOSVersion(1, 11, 2), address: master.address)
     let result = try await sandbox.node.run(
-      NodeTask.collectEvidence(request).script,
+      request.script,
       before: sandbox.start("zookeeper", "10.1.1.49:2181", "Mode: leader\n"))
     let part = EvidenceReport(result.standardOutput).parts.first { $0.name == "zookeeper-srvr" }
     #expect(part?.text.hasPrefix("Mode: leader") == true)
@@ -42,7 +42,7 @@ import Testing
     #expect(
       reading.zooKeeper == nil && reading.failedPortProbes.isEmpty && reading.nameServers.isEmpty)
     #expect(reading.zooKeeperFailure?.contains("ImportError") == true)
-    let result = try await sandbox.node.run(NodeTask.readQuorum(masters: [master.address]).script)
+    let result = try await sandbox.node.run(QuorumRequest(masters: [master.address]).script)
     let error = #expect(throws: ForgeError.self) { try QuorumReport(result, on: master.name) }
     #expect(error?.observed.contains("ImportError") == true)
   }
@@ -51,8 +51,8 @@ import Testing
 
   private func list(only id: String? = nil, before: String = "") async throws -> AgentsReport {
     let result = try await sandbox.node.run(
-      NodeTask.listAgents(at: master.address, only: id).script, before: before)
-    return try AgentsReport(result, at: master.address, on: master.name)
+      AgentsRequest(at: master.address, only: id).script, before: before)
+    return try AgentsRequest(at: master.address).report(of: result, on: master.name)
   }
 
   @Test func listAgentsFollowsRedirectToLeadingMaster() async throws {
@@ -97,7 +97,7 @@ import Testing
 
   private func ask(_ question: ClusterQuery, before: String = "") async throws -> CommandResult {
     try await sandbox.node.run(
-      NodeTask.ask(question, at: master.address).script, before: before)
+      question.request(at: master.address).script, before: before)
   }
 
   /// A Mesos master that is not the leader redirects both GET and POST requests to the leader.
@@ -117,8 +117,8 @@ import Testing
     try sandbox.answer("10.1.1.49:8080", "/v2/info", #"{"name":"marathon","ha":null}"#)
     let servers = ["10.1.1.49:5050", "10.1.1.50:5050", "10.1.1.49:8123", "10.1.1.49:8080"]
     let before = servers.map { sandbox.start("http", $0) }.joined()
-    let nodes = try NodesReport(
-      try await ask(.nodes, before: before), on: master, of: Samples.spec)
+    let nodes = try NodesReport(try await ask(.nodes, before: before), on: master).addingMasters(
+      of: Samples.spec)
     #expect(nodes.leader == "10.1.1.50" && nodes.mesosDNSFailure == nil)
     #expect(nodes.members.map(\.id) == ["S0", "M0"])
     let services = try ServicesReport(try await ask(.services, before: before), on: master)
@@ -142,7 +142,7 @@ import Testing
     let result = try await sandbox.readWorkloads(
       apps: #"{"apps":[\#(apps.joined(separator: ","))]}"#, jobs: "[]")
     let size = result.standardOutput.utf8.count
-    #expect((8 << 20..<NodeTask.ask(.workloads, at: master.address).outputLimit).contains(size))
+    #expect((8 << 20..<QueryRequest<Workloads>(at: master.address).outputLimit).contains(size))
     #expect(try Workloads(result, on: master).definitions.count { $0.kind == .app } == 10_000)
   }
 
@@ -153,7 +153,7 @@ import Testing
     let result = try await ask(question)
     let error = #expect(throws: ForgeError.self) {
       switch question {
-      case .nodes: _ = try NodesReport(result, on: master, of: Samples.spec)
+      case .nodes: _ = try NodesReport(result, on: master).addingMasters(of: Samples.spec)
       case .services: _ = try ServicesReport(result, on: master)
       case .marathon: _ = try MarathonReport(result, on: master)
       case .deployments: _ = try DeploymentsReport(result, on: master)
@@ -172,7 +172,7 @@ import Testing
       role: .master, address: master.address,
       peers: [Samples.address("10.1.1.50"), Samples.address("10.1.1.51")],
       runsChecks: runsChecks, seconds: 60)
-    let result = try await sandbox.node.run(NodeTask.readHealth(request).script, before: before)
+    let result = try await sandbox.node.run(request.script, before: before)
     return try HealthReport(result, on: master.name)
   }
 
@@ -185,7 +185,7 @@ import Testing
       { (seconds: Int) async throws -> HealthReport in
         var longer = request
         longer.seconds = seconds
-        let result = try await sandbox.node.run(NodeTask.readHealth(longer).script, before: before)
+        let result = try await sandbox.node.run(longer.script, before: before)
         return try HealthReport(result, on: master.name)
       }, until: isComplete)
   }
@@ -304,7 +304,7 @@ import Testing
     let request = HealthRequest(
       role: .master, address: master.address, seconds: 60)
     let result = try await sandbox.node.run(
-      NodeTask.readHealth(request).script + "\ncat /var/stub/out >&9",
+      request.script + "\ncat /var/stub/out >&9",
       before: """
         python3 /var/stub/metronome.py &
         until [ -e /var/stub/ready ]; do sleep 0.1; done
@@ -321,7 +321,7 @@ import Testing
   {
     try sandbox.node.program(
       "usr/local/sbin/rm", #"echo "$3" >/removed; kill -\#(signal) $$; exec /usr/bin/rm "$@""#)
-    let task = NodeTask.readQuorum(masters: [master.address])
+    let task = QuorumRequest(masters: [master.address])
     _ = try await sandbox.node.run(task.script + "\necho left >$work/marker")
     let directory = try #require(sandbox.node.read("removed")).dropLast()
     #expect(directory.hasPrefix("/run/") && sandbox.node.read("\(directory)/marker") == nil)
@@ -335,9 +335,9 @@ import Testing
       seconds: 60)
     let masters = ["10.1.1.49", "10.1.1.50", "10.1.1.51"].map(Samples.address)
     let blueprint = Blueprint(Samples.wanted())
-    let costs: [(NodeTask, processes: Int, bytes: Int)] = [
-      (.readHealth(request), 47, 45_000), (.readQuorum(masters: masters), 13, 18_000),
-      (.facts(blueprint.factsRequest(master)), 30, 65_000),
+    let costs: [(any NodeTask, processes: Int, bytes: Int)] = [
+      (request, 47, 45_000), (QuorumRequest(masters: masters), 13, 18_000),
+      (blueprint.factsRequest(master), 30, 65_000),
     ]
     for (task, processes, bytes) in costs {
       // The last field of `/proc/loadavg` is the most recently assigned process ID.

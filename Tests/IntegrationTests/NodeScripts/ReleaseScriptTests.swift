@@ -45,10 +45,10 @@ import Testing
 
   private func release(_ instances: [ResidentInstance]) async throws -> [ResidentInstance] {
     let master = Samples.spec.nodes(.master)[0]
-    let task = NodeTask.releaseInstances(instances, at: Samples.address("10.1.1.49"))
+    let task = ResidentsRequest(releasing: instances, at: Samples.address("10.1.1.49"))
     let result = try await sandbox.node.run(
       task.script, before: sandbox.start("http", "10.1.1.49:8080"))
-    return try ResidentsReport(result, on: master).instances
+    return try ResidentsReport(result, on: master.name).instances
   }
 
   @Test func releasingAnAppsAndAPodsInstanceTwiceRemovesOnlyThose() async throws {

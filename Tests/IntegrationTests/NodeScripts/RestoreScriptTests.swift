@@ -1,10 +1,10 @@
 import FoundationEssentials
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
@@ -66,7 +66,7 @@ import Testing
   }
 
   private func unfinishedRestore() async throws -> UnfinishedRestore? {
-    let script = NodeScript(files: [PackageResources.dcos_sh]).text + "\nprint_restoring"
+    let script = NodeScript.libraries(["dcos"]) + "\nprint_restoring"
     return UnfinishedRestore(NodeReport(reading: try await node.run(script).standardOutput))
   }
 
@@ -311,7 +311,8 @@ import Testing
       about.packages = packages
       let text = NodeDescription.text(
         about, InstallationRecord(state: "absent"), ActiveConfiguration())
-      let own = try NodeDescription(CommandResult(status: .exited(0), standardOutput: text), on: "")
+      let own = try NodeDescription(
+        CommandResult(status: .exited(0), standardOutput: text), on: Samples.name("n"))
       #expect(archive.hasVersion(of: own) == fits)
     }
 
@@ -348,7 +349,7 @@ import Testing
     request.rebuilds = true
     for _ in 1...2 {
       let result = try await node.run(
-        "mount --bind /var/lib/dcos/cockroach{,} || exit\n" + NodeTask.restore(request).script)
+        "mount --bind /var/lib/dcos/cockroach{,} || exit\n" + request.script)
       #expect(result.succeeded, "\(result.standardError)")
     }
     let kept = try box.names(in: "var/lib/dcos/cockroach")

@@ -14,7 +14,7 @@ import Testing
 
   init() throws { sandbox = try InstallSandbox() }
 
-  private func run(_ task: NodeTask, before: String = "") async throws -> ScriptReport {
+  private func run(_ task: any NodeTask, before: String = "") async throws -> ScriptReport {
     try ScriptReport(await sandbox.node.run(task.script, before: before), on: agent.name)
   }
 
@@ -91,8 +91,8 @@ import Testing
   }
 
   @Test func listAndHealthReportNameACommandOnlyWhileItRuns() async throws {
-    let health = NodeTask.readHealth(HealthRequest(role: .bootstrap, address: agent.address))
-    let script = "(\n\(NodeTask.listPrograms.script)\n)\n\(health.script)"
+    let health = HealthRequest(role: .bootstrap, address: agent.address)
+    let script = "(\n\(ProgramsRequest().script)\n)\n\(health.script)"
     let program = OperatorProgram(.command, id: "a")
     for (before, expected) in [(try hanging(), [program, program]), ("", [])] {
       let output = try await sandbox.node.run(script, before: before).standardOutput

@@ -49,7 +49,7 @@ import Testing
   {
     let sandbox = try sandbox()
     for _ in 1...2 {
-      let result = try await sandbox.run(NodeTask.seal.script)
+      let result = try await sandbox.run(SealRequest().script)
       _ = try NodeReport(result, of: "sealing")
       for path in Self.vmSpecificFiles { #expect(sandbox.read(path) == nil, "\(path)") }
       for path in Self.preservedFiles { #expect(sandbox.read(path) == "stays\n", "\(path)") }
@@ -77,7 +77,7 @@ import Testing
         atPath: sandbox.root.appendingPathComponent(path).path,
         toPath: sandbox.root.appendingPathComponent("var/block-\(index)").path)
     }
-    _ = try NodeReport(await sandbox.run(NodeTask.seal.script), of: "sealing")
+    _ = try NodeReport(await sandbox.run(SealRequest().script), of: "sealing")
     for index in secrets.indices {
       let data = try Data(contentsOf: sandbox.root.appendingPathComponent("var/block-\(index)"))
       #expect(!data.isEmpty && !data.starts(with: Data("own".utf8)))
@@ -91,7 +91,7 @@ import Testing
     try FileManager.default.createSymbolicLink(
       atPath: sandbox.root.appendingPathComponent("var/lib/cloud/instance").path,
       withDestinationPath: "/root/.ssh")
-    _ = try NodeReport(await sandbox.run(NodeTask.seal.script), of: "sealing")
+    _ = try NodeReport(await sandbox.run(SealRequest().script), of: "sealing")
     #expect(sandbox.read("root/.ssh/authorized_keys") == "stays\n")
     #expect(sandbox.read("var/lib/cloud/instance/authorized_keys") == nil)
   }
@@ -100,7 +100,7 @@ import Testing
   func turningADiskIntoAPreparedLayerIsRefusedIfTheNodeHasDCOSFiles(_ trace: String) async throws {
     let sandbox = try sandbox()
     try sandbox.write(trace, "x")
-    let result = try await sandbox.run(NodeTask.seal.script)
+    let result = try await sandbox.run(SealRequest().script)
     #expect(result.status == .exited(1))
     #expect(result.standardError.contains("DC/OS is"))
     for path in Self.vmSpecificFiles { #expect(sandbox.read(path) != nil, "\(path)") }
@@ -110,7 +110,7 @@ import Testing
   @Test func turningADiskIntoAPreparedLayerFailsWhenPowerOffCannotBeScheduled() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/systemd-run", "exit 1\n")
-    let result = try await sandbox.run(NodeTask.seal.script)
+    let result = try await sandbox.run(SealRequest().script)
     #expect(result.status == .exited(1) && result.standardError.contains("cannot power off"))
   }
 }

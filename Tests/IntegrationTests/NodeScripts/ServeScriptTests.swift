@@ -26,11 +26,11 @@ import Testing
   }
 
   private func script(port: Int = 8000, archive: String? = "/root/nginx.tar") -> String {
-    NodeTask.serve(serving(port: port, archive: archive)).script
+    ServeRequest(serving(port: port, archive: archive)).script
   }
 
   private func read(_ result: CommandResult) throws -> ServeReport {
-    try ServeReport(result, serving(), on: Samples.name("lxcm02"))
+    try ServeRequest(serving()).report(of: result, on: Samples.name("lxcm02"))
   }
 
   /// Returns shell code that runs `script` as a setup step, so that the nginx container that it
@@ -156,8 +156,8 @@ import Testing
     from url: String = InstallSandbox.url, before: String
   ) async throws -> FetchReport {
     let result = try await sandbox.node.run(
-      NodeTask.fetchServed(url: url).script, before: before)
-    return try FetchReport(result, url: url, on: Samples.name("lxzk01"))
+      FetchRequest(url: url).script, before: before)
+    return try FetchRequest(url: url).report(of: result, on: Samples.name("lxzk01"))
   }
 
   private func release(embeddedURL url: String = InstallSandbox.url) throws {

@@ -28,7 +28,7 @@ import Testing
     edit.remove = ["AAAAown", "AAAAold", "AAAAnew"]
     edit.append = [new]
     edit.after = [new]
-    let script = NodeTask.setKeys(account: "root", edit).script
+    let script = KeysRequest(account: "root", edit).script
     return try KeysReport(try await sandbox.run(script, before: before), on: node)
   }
 
@@ -46,9 +46,9 @@ import Testing
     let sandbox = try sandbox()
     var edit = KeyEdit(own: "AAAAown")
     edit.ownLines = ["no-pty ssh-rsa AAAAown"]
-    _ = try await sandbox.run(NodeTask.setKeys(account: "root", edit).script)
+    _ = try await sandbox.run(KeysRequest(account: "root", edit).script)
     let result = try await sandbox.run(
-      NodeTask.authorize(key: edit.ownLines[0], account: "root").script)
+      AuthorizeRequest(key: edit.ownLines[0], account: "root").script)
     #expect(try !AuthorizeReport(result, on: node).isNew)
     #expect(sandbox.read(file) == (edit.ownLines + lines[1...] + [""]).joined(separator: "\n"))
   }
@@ -76,7 +76,7 @@ import Testing
     edit.ending = revokes ? ["SHA256:revoked"] : []
     let script =
       own + "kill() { grep -lx \"$1\" /own /\(users.keys.joined(separator: " /")) >>/killed; }\n"
-      + NodeTask.setKeys(account: "root", edit).script
+      + KeysRequest(account: "root", edit).script
     // The sandbox's own shell is process 1, which has no parent.
     let result = try await sandbox.run(
       "bash -c \(script.shellQuoted); exit $?", before: sessions.joined(separator: "\n"))
@@ -89,11 +89,11 @@ import Testing
     let sandbox = try sandbox()
     let key = String(HostKey.privatePath.dropFirst())
     try sandbox.write(key, "old\n")
-    try sandbox.write(String(HostKeyReport.uploadPath.dropFirst()), "new\nkey\n")
+    try sandbox.write(String(HostKeyRequest.uploadPath.dropFirst()), "new\nkey\n")
     try sandbox.program("usr/local/sbin/systemctl", "echo \"$@\" >/etc/ssh/called\n")
     for before in ["chmod 640 /\(key)", ""] {
-      let result = try await sandbox.run(NodeTask.setHostKey(new).script, before: before)
-      try HostKeyReport.check(result, on: node)
+      let result = try await sandbox.run(HostKeyRequest(new).script, before: before)
+      try HostKeyRequest(new).report(of: result, on: node)
       #expect(sandbox.read(key) == "new\nkey\n" && sandbox.read(key + ".pub") == new + "\n")
     }
     let status = try await sandbox.run("stat -c %a /\(key); cat /etc/ssh/called; ls /etc/ssh")
@@ -105,7 +105,7 @@ import Testing
     let sandbox = try sandbox()
     let line = "ssh-rsa \(String(repeating: "A", count: 716)) jo@example.org\n"
     try sandbox.write(file, String(repeating: line, count: 300))
-    let result = try await sandbox.run(NodeTask.setKeys(account: "root", nil).script)
+    let result = try await sandbox.run(KeysRequest(account: "root").script)
     #expect(try KeysReport(result, on: node).file.count == 300)
   }
 
@@ -133,7 +133,7 @@ import Testing
     let keys = ClusterKeys(userPublicLine: lines[0], hosts: [spec.nodes[0].name: host])
     let files = try CloudInit(spec, keys: keys).files(for: spec.nodes[0])
     try sandbox.write("var/lib/cloud/instance/user-data.txt", files["user-data"] ?? "")
-    let result = try await sandbox.run(NodeTask.setKeys(account: "root", nil).script)
+    let result = try await sandbox.run(KeysRequest(account: "root").script)
     let expected = KeysReport(file: lines, seed: [lines[0]] + spec.ssh.authorizedKeys)
     #expect(try KeysReport(result, on: node) == expected)
     #expect(!result.standardOutput.contains("SECRET"))
@@ -156,7 +156,7 @@ import Testing
     try sandbox.write("etc/\(path)", "first\n\(old)\nlast\n")
     try sandbox.write("etc/resolv.conf", "nameserver 10.1.1.1\nsearch x\n")
     for _ in 1...2 {
-      let result = try await sandbox.run(NodeTask.setResolvers(servers).script)
+      let result = try await sandbox.run(ResolversRequest(servers).script)
       #expect(try ResolversReport(result, on: node).servers == servers)
       #expect(sandbox.read("etc/\(path)") == "first\n\(new)\nlast\n")
       #expect(
@@ -167,7 +167,7 @@ import Testing
   @Test func resolvConfManagedByDCOSIsLeftUnchanged() async throws {
     let sandbox = try sandbox()
     try sandbox.write("etc/resolv.conf", "nameserver 198.51.100.1\n")
-    #expect(try await sandbox.run(NodeTask.setResolvers(servers).script).succeeded)
+    #expect(try await sandbox.run(ResolversRequest(servers).script).succeeded)
     #expect(sandbox.read("etc/resolv.conf") == "nameserver 198.51.100.1\n")
   }
 }

@@ -124,7 +124,7 @@ import Testing
       let request = FactsRequest(
         role: .master, preparation: preparation, time: TimeSettings(servers: []))
       let result = try await sandbox.run(
-        NodeTask.facts(request).script, before: "mount --bind /var/stub/environ /proc/1/environ")
+        request.script, before: "mount --bind /var/stub/environ /proc/1/environ")
       return try FactsReport(result, on: PrepareFixtures.node).staleUnits
     }
     let none = PrepareFixtures.preparation()
@@ -153,7 +153,7 @@ import Testing
     async throws -> ScriptReport
   {
     try ScriptReport(
-      await sandbox.node.run(NodeTask.runScript(script).script, before: before),
+      await sandbox.node.run(script.script, before: before),
       on: PrepareFixtures.node)
   }
 
@@ -261,7 +261,7 @@ import Testing
     let script = Samples.script(
       "echo ran >>/var/stub/runs\n" + InstallSandbox.waitUntilLogIsFollowed)
     let lost = try sandbox.simulateLostConnection(
-      NodeTask.runScript(script).script, unit: "dcosforge-script")
+      script.script, unit: "dcosforge-script")
     #expect(try await run(script, in: sandbox, before: lost).state == .succeeded)
     #expect(sandbox.runs == ["ran"])
   }

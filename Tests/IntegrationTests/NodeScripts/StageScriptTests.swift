@@ -66,15 +66,14 @@ import Testing
     try node.write("var/stub/served/package_lists/\(Self.listID).package_list.json", "\(ids)")
   }
 
-  private func run(_ task: NodeTask, before: String = "") async throws -> CommandResult {
+  private func run(_ task: any NodeTask, before: String = "") async throws -> CommandResult {
     try await node.run(
       task.script, before: InstallSandbox.serve("/var/stub/served") + "\n" + before)
   }
 
   private func stage(before: String = "") async throws -> StageReport {
-    try StageReport(
-      try await run(.stagePackages(url: InstallSandbox.url, files), before: before),
-      on: Samples.name("lxzk01"))
+    let task = StageRequest(url: InstallSandbox.url, files)
+    return try task.report(of: await run(task, before: before), on: Samples.name("lxzk01"))
   }
 
   private func install(usesStagedPackages: Bool = true) async throws -> InstallReport.Record {
@@ -82,8 +81,8 @@ import Testing
       role: .master, version: DCOSVersion(1, 11, 2), bootstrapURL: InstallSandbox.url,
       files: try InstallSandbox.checksums(of: node), inputs: "version 1")
     installation.usesStagedPackages = usesStagedPackages
-    return try NodeReport(try await run(.install(installation)), of: "installing")
-      .record("install-result", of: "installing")
+    return try NodeReport(try await run(InstallRequest(installation)), of: "installing")
+      .record("install-result")
   }
 
   private func entries(_ path: String) -> [String]? {

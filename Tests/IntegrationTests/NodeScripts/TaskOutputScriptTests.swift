@@ -18,8 +18,8 @@ import Testing
   private func read(
     _ request: TaskOutputRequest = Samples.taskOutputRequest(), before: String = ""
   ) async throws -> [TaskOutput] {
-    let result = try await node.run(NodeTask.readTaskOutput(request).script, before: before)
-    return try TaskOutput.all(of: request, in: result, on: Samples.name("lxb001"))
+    let result = try await node.run(request.script, before: before)
+    return try request.report(of: result, on: Samples.name("lxb001"))
   }
 
   @Test func newestLinesAreReadAcrossARotation() async throws {

@@ -29,7 +29,7 @@ import Testing
 
   private func configure(_ sandbox: NodeSandbox, _ settings: TimeSettings) async throws -> [String]
   {
-    let result = try await sandbox.run(NodeTask.configureTime(settings).script)
+    let result = try await sandbox.run(TimeRequest(settings).script)
     _ = try NodeReport(result, of: "configuring the time")
     return try sandbox.takeCalls()
   }
@@ -156,16 +156,16 @@ import Testing
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/perl", "echo \(kernel)\n")
     try sandbox.write("var/stub/tracking", tracking + "\n")
-    #expect(try ClockRecord(await sandbox.run(NodeTask.clock.script), on: Self.node) == reading)
+    #expect(try ClockRecord(await sandbox.run(ClockRequest().script), on: Self.node) == reading)
     #expect(reading.isGood == (kernel == "0 8193 1523"))
   }
 
   @Test func pythonFallbackReadsSameKernelClockStatusAsPerl() async throws {
     let sandbox = try sandbox()
-    let first = try ClockRecord(await sandbox.run(NodeTask.clock.script), on: Self.node)
+    let first = try ClockRecord(await sandbox.run(ClockRequest().script), on: Self.node)
     #expect(first.errorMilliseconds != nil)
     try sandbox.program("usr/local/sbin/perl", "exit 1\n")
-    let second = try ClockRecord(await sandbox.run(NodeTask.clock.script), on: Self.node)
+    let second = try ClockRecord(await sandbox.run(ClockRequest().script), on: Self.node)
     #expect(second.isSynchronised == first.isSynchronised && second.errorMilliseconds != nil)
   }
 
@@ -178,7 +178,7 @@ import Testing
       ("     NTP synchronized: no", false),
     ] {
       try sandbox.program("usr/local/sbin/timedatectl", "echo '\(line)'\n")
-      let reading = try ClockRecord(await sandbox.run(NodeTask.clock.script), on: Self.node)
+      let reading = try ClockRecord(await sandbox.run(ClockRequest().script), on: Self.node)
       #expect(reading.isSynchronised == expected && reading.errorMilliseconds == nil)
     }
   }

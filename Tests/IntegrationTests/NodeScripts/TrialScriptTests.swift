@@ -40,7 +40,7 @@ import Testing
   }
 
   private func run(_ part: TrialRequest.Part, before: String = "") async throws -> TrialReport {
-    let task = NodeTask.trial(TrialRequest(part, run: "up-1", at: Samples.address("10.1.1.49")))
+    let task = TrialRequest(part, run: "up-1", at: Samples.address("10.1.1.49"))
     let result = try await sandbox.node.run(
       task.script, before: sandbox.start("http", "10.1.1.49:8080") + before)
     return try TrialReport(result, on: Samples.name("lxzk01"))

@@ -72,13 +72,13 @@ import Testing
     + "ln -s ../packages/dcos-metadata--1 dcos-metadata; cd /\n"
 
   private func run(
-    _ task: NodeTask? = nil, before: String = activateOldPackages
+    _ task: (any NodeTask)? = nil, before: String = activateOldPackages
   ) async throws -> Result<UpgradeReport, ForgeError> {
     let result = try await sandbox.node.run(
-      (task ?? .upgrade(upgrade)).script,
+      (task ?? upgrade).script,
       before: InstallSandbox.serve("/var/stub/served") + "\n" + before)
     return Result { () throws(ForgeError) in
-      try UpgradeReport(result, on: Samples.name("lxzk01"))
+      try upgrade.report(of: result, on: Samples.name("lxzk01"))
     }
   }
 
@@ -96,7 +96,7 @@ import Testing
     try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "\#(release)"}"#)
     try sandbox.node.program("usr/local/sbin/uname", "echo 3.10.0-1160.el7.x86_64")
     try sandbox.node.write("etc/systemd/system/NetworkManager.service", "")
-    switch try await run(.fetchPackages(upgrade)) {
+    switch try await run(FetchPackagesRequest(for: upgrade)) {
     case .success(let report): #expect(!isRefused && report.changed)
     case .failure(let error): #expect(isRefused && error.code == .netNetworkManager, "\(error)")
     }
@@ -105,21 +105,21 @@ import Testing
   private func end() async throws {
     var end = upgrade
     end.part = .end
-    #expect(try await !run(.upgrade(end), before: "").get().changed)
+    #expect(try await !run(end, before: "").get().changed)
   }
 
   @Test func fetchDownloadsNewPackagesOnceWithoutActivatingThem() async throws {
-    #expect(try await run(.fetchPackages(upgrade)).get().changed)
+    #expect(try await run(FetchPackagesRequest(for: upgrade)).get().changed)
     #expect(try sandbox.node.takeCalls().contains { $0.hasPrefix("pkgpanda fetch") })
     #expect(sandbox.node.read("opt/mesosphere/etc/dcos-version.json")?.contains("1.11.13") == true)
-    #expect(try await !run(.fetchPackages(upgrade), before: "").get().changed)
+    #expect(try await !run(FetchPackagesRequest(for: upgrade), before: "").get().changed)
     #expect(sandbox.runs.isEmpty)
   }
 
   @Test func fetchingUpgradePackagesFailsWithAnErrorIfADownloadFails() async throws {
     try sandbox.node.write("var/stub/no-packages", "")
     let error = await #expect(throws: ForgeError.self) {
-      try await run(.fetchPackages(upgrade)).get()
+      try await run(FetchPackagesRequest(for: upgrade)).get()
     }
     #expect(error?.observed.contains("Unable to fetch package") == true)
   }
@@ -136,7 +136,7 @@ import Testing
     await expectError(.step, "upgrading DC/OS failed") { try await run(before: "").get() }
     var upgrade = upgrade
     upgrade.files = try InstallSandbox.checksums(of: sandbox.node)
-    _ = try await run(.upgrade(upgrade), before: "").get()
+    _ = try await run(upgrade, before: "").get()
     #expect(sandbox.node.read("opt/mesosphere/bin/detect_ip") == "original\n")
     #expect(sandbox.node.read("var/lib/dcosforge/detect_ip.edited") == "edited\n")
   }
@@ -153,7 +153,7 @@ import Testing
   @Test func installationRecordSaysUnfinishedUntilUpgradeEnds() async throws {
     var begin = upgrade
     begin.part = .begin
-    #expect(try await !run(.upgrade(begin)).get().changed)
+    #expect(try await !run(begin).get().changed)
     #expect(noted == unfinished && sandbox.runs.isEmpty)
     #expect(try await run(before: "").get().changed)
     #expect(noted == unfinished)
@@ -166,14 +166,14 @@ import Testing
     var begin = upgrade
     begin.part = .begin
     begin.tasks = "S1\nweb.1\nweb.2"
-    #expect(try await run(.upgrade(begin)).get().noted == "S1\nweb.1\nweb.2\n")
+    #expect(try await run(begin).get().noted == "S1\nweb.1\nweb.2\n")
     begin.tasks = ""
-    #expect(try await run(.upgrade(begin), before: "").get().noted == "S1\nweb.1\nweb.2\n")
+    #expect(try await run(begin, before: "").get().noted == "S1\nweb.1\nweb.2\n")
     begin.part = .reported
-    #expect(try await run(.upgrade(begin), before: "").get().noted == "")
+    #expect(try await run(begin, before: "").get().noted == "")
     begin.part = .begin
     begin.tasks = "S2"
-    #expect(try await run(.upgrade(begin), before: "").get().noted == "S2\n")
+    #expect(try await run(begin, before: "").get().noted == "S2\n")
     try await end()
     let file = "var/lib/dcosforge/tasks"
     #expect(sandbox.node.read(file) == nil)
@@ -230,9 +230,9 @@ import Testing
         UpgradeScript(release: "1.12.5", target: "1.13.7", path: $0.path, sum: $0.sum)
       }, files: upgrade.files)
     let fetched = "ln -sfn ../packages/mesos--1 /opt/mesosphere/active/mesos\n"
-    #expect(try await !run(.fetchPackages(other), before: fetched).get().changed)
+    #expect(try await !run(FetchPackagesRequest(for: other), before: fetched).get().changed)
     #expect(
-      try await run(.fetchPackages(other), before: torn + "fetch.key\n").get().changed)
+      try await run(FetchPackagesRequest(for: other), before: torn + "fetch.key\n").get().changed)
   }
 
   @Test(arguments: [false, true]) func alteredPackageIsNeitherFetchedNorActivated(swaps: Bool)
@@ -240,7 +240,7 @@ import Testing
   {
     try sandbox.node.write("var/stub/served/packages/mesos/mesos--2.tar.xz", "altered")
     await expectError(.step, "checksum mismatch") {
-      try await run(swaps ? .upgrade(upgrade) : .fetchPackages(upgrade)).get()
+      try await run(swaps ? upgrade : FetchPackagesRequest(for: upgrade)).get()
     }
     #expect(try !sandbox.node.takeCalls().contains { $0.hasPrefix("pkgpanda") })
     #expect(noted == "version 1.11.13\nx y\n")

@@ -3,9 +3,9 @@ import ForgeSupport
 import Foundation
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
@@ -177,7 +177,6 @@ import Testing
   func partialDownloadOfOlderFileVersionIsDiscarded(_ page: String, _ tag: String?) async throws {
     let server = try await Server(serving: new)
     try leavePartialDownload(Self.image(1), of: server.url + page, tag: tag)
-    try Data([1]).write(to: URL(filePath: path(of: server.url + page) + ".released.part"))
     #expect(try await fetch(server.url + page) == SHA256Sum(hashing: new))
     #expect(try parts().isEmpty)
   }

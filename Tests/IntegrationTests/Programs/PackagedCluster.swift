@@ -119,7 +119,7 @@ final class PackagedCluster: RemoteShell {
   }
 
   private func run(
-    _ task: NodeTask, on name: NodeName
+    _ task: any NodeTask, on name: NodeName
   ) async throws(ForgeError) -> (CommandResult, [UInt8]) {
     guard let node = unsafe sandboxes[name],
       let result = try? await node.run(task.script, before: "exec >/var/stub/output"),
@@ -139,7 +139,7 @@ final class PackagedCluster: RemoteShell {
     }
 
     func run(
-      _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
+      _ task: any NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
     ) async throws(ForgeError) -> CommandResult {
       var (result, bytes) = try await cluster.run(task, on: node)
       result.standardOutput = String(decoding: bytes, as: UTF8.self)
@@ -147,12 +147,12 @@ final class PackagedCluster: RemoteShell {
     }
 
     func stream(
-      _ task: NodeTask, input: CommandInput?, timeout: Duration,
+      _ task: any NodeTask, input: CommandInput?, timeout: Duration,
       output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
     ) async throws(ForgeError) -> CommandResult.Status {
       let (result, bytes) = try await cluster.run(task, on: node)
       try await output(.standardOutput(Array(bytes.prefix(1024))))
-      if case .readPackages(.archive(let id, _, _)) = task {
+      if let id = (task as? ArchiveRequest)?.id {
         guard cluster.disconnectsAtPackage.withLock({ $0 }) != id.name else {
           throw ForgeError(.unreachable, "connection lost")
         }

@@ -84,7 +84,7 @@ final class RealEnsemble {
 
   /// Queries all masters concurrently, as dcosforge's quorum check does.
   func round() async -> QuorumRound {
-    let script = NodeTask.readQuorum(masters: masters.map(\.address)).script
+    let script = QuorumRequest(masters: masters.map(\.address)).script
     var readings: [NodeName: Result<QuorumReport, ForgeError>] = [:]
     await withTaskGroup(of: (NodeName, Result<QuorumReport, ForgeError>).self) { group in
       for master in masters {

@@ -2,10 +2,10 @@ import ForgeSupport
 import Foundation
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
@@ -191,7 +191,7 @@ import Testing
     let record = ["info": Data("{}".utf8), "entries": Data(entries.utf8), "sums": Data()]
     let result = CommandResult(
       status: .exited(0), standardOutput: NodeReport.line("package", record) + NodeReport.end)
-    let listing = try PackageListing(result, of: id, on: Samples.name("lxb001"))
+    let listing = try ListingRequest(of: id).report(of: result, on: Samples.name("lxb001"))
     let packages = [ComparedPackage(id, source: listing, second: listing)]
     let error = try #require(throws: ForgeError.self) {
       try InstallerParts(for: cluster.path).checkSpace(for: packages, of: packages)

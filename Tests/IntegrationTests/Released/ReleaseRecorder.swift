@@ -3,6 +3,7 @@ import Testing
 
 @testable import ForgeEngine
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeGenconf
 @testable import ForgeKeys
 @testable import ForgeLibvirtXML
@@ -10,7 +11,6 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans

@@ -2,11 +2,11 @@ import Foundation
 import Testing
 
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
@@ -79,7 +79,7 @@ import Testing
     // tar pads an archive to whole records, but would not notice that its first entry is cut off.
     #expect(archive.count == 10_240)
     try Data(archive).write(to: URL(filePath: node.root.path + MesosRepair.checkpointPath))
-    let restore = NodeTask.repairMesos(.restoreAgent(mounts: ["/dcos/volume0"]))
+    let restore = MesosRepair.restoreAgent(mounts: ["/dcos/volume0"])
     let result = try await node.run(restore.script)
     try #require(result.succeeded, "\(result.standardError)")
 

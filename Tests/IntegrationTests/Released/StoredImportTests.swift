@@ -2,14 +2,15 @@ import Foundation
 import Testing
 
 @testable import ForgeConfiguration
+@testable import ForgeFiles
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
+@testable import ForgeTestSamples
 @testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
@@ -31,7 +32,7 @@ import Testing
       let text = try String(contentsOf: records.appending(path: name), encoding: .utf8)
       try sandbox.write("var/lib/dcosforge/\(name)", text)
     }
-    let task = NodeTask.facts(Blueprint(wanted).factsRequest(node))
+    let task = Blueprint(wanted).factsRequest(node)
     return try FactsReport(try await sandbox.run(task.script), on: node.name)
   }
 

@@ -15,7 +15,7 @@ import Testing
 extension SSHServerTests {
   @Suite(.serialized) struct HostileNodeTests: ConnectionLossTestSupport {
     private func answer(
-      _ node: HostileNode, to task: NodeTask
+      _ node: HostileNode, to task: any NodeTask
     ) async throws -> Result<CommandResult, ForgeError> {
       let connection = try await node.server.open()
       do throws(ForgeError) {
@@ -29,7 +29,7 @@ extension SSHServerTests {
     func commandWithExcessiveOutputIsAbortedAtItsOutputLimit(_ answer: HostileResponse) async throws
     {
       let node = try await HostileNode(answer.script)
-      for task in [NodeTask.clock, .readLogs(LogRequest(units: ["u"]))] {
+      for task in [ClockRequest(), LogRequest(units: ["u"])] as [any NodeTask] {
         let result = try await self.answer(node, to: task)
         guard case .failure(let error) = result else {
           Issue.record("\(answer) was taken by \(task.kind)")
@@ -44,7 +44,7 @@ extension SSHServerTests {
     @Test func malformedCommandOutputFromANodeCausesAParseErrorOrALostConnection() async throws {
       for answer in HostileResponse.allCases where !answer.isFlood && answer != .silence {
         let node = try await HostileNode(answer.script)
-        switch try await self.answer(node, to: .clock) {
+        switch try await self.answer(node, to: ClockRequest()) {
         case .success(let result):
           #expect(throws: ForgeError.self, "\(answer)") {
             try ClockRecord(result, on: Samples.name("lxzk01"))
@@ -60,7 +60,7 @@ extension SSHServerTests {
       let node = try await HostileNode(HostileResponse.silence.script)
       let connection = try await node.server.open()
       let error = await #expect(throws: ForgeError.self) {
-        try await connection.run(.clock, timeout: .seconds(2))
+        try await connection.run(ClockRequest(), timeout: .seconds(2))
       }
       #expect(error?.category == .timeout)
     }

@@ -20,7 +20,7 @@ extension SSHServerTests {
       let expected = CommandResult(
         status: .exited(7), standardOutput: "out\n", standardError: "err\n")
       #expect(result == expected)
-      let task = NodeTask.shell("echo out; echo err >&2; exit 7")
+      let task = ShellRequest(command: "echo out; echo err >&2; exit 7")
       #expect(try await connection.run(task, timeout: .seconds(60)) == expected)
       await connection.close()
     }
@@ -225,7 +225,7 @@ extension SSHServerTests {
       let scratch = try Scratch()
       try Data("hello\n".utf8).write(to: URL(fileURLWithPath: scratch.file("x")))
       let result = try await connection.run(
-        .checksum(path: scratch.file("x")), timeout: .seconds(60))
+        ChecksumRequest(path: scratch.file("x")), timeout: .seconds(60))
       #expect(
         result.standardOutput
           == "5891b5b522d5df086d0ff0b110fbd9d21bb4fc7163af34d08286a2e846f6be03\n")

@@ -77,7 +77,7 @@ extension SSHServerTests {
       let bytes = try await connection.download(
         HostKey.privatePath, limit: 16 * 1024, timeout: .seconds(60))
       #expect(bytes == Array(host.privateKeyFile.utf8))
-      let task = NodeTask.authorize(key: user.publicLine, account: SSHServer.account)
+      let task = AuthorizeRequest(key: user.publicLine, account: SSHServer.account)
       for state in ["added", "present"] {
         let result = try await connection.run(task, timeout: .seconds(60))
         #expect(result.standardOutput.contains("\"state\":\"\(state)\""), "\(result)")

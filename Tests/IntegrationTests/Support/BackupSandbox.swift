@@ -1,6 +1,7 @@
 import FoundationEssentials
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
@@ -87,7 +88,7 @@ struct BackupSandbox {
   func backUp(_ change: (inout BackupRequest) -> Void = { _ in }) async throws -> CommandResult {
     var request = BackupRequest(of: "dcos", master: master.address, includesData: true)
     change(&request)
-    return try await node.run(NodeTask.backUp(request).script)
+    return try await node.run(request.script)
   }
 
   /// Backs up the sandboxed master, and returns the archive's path outside the sandbox.
@@ -104,7 +105,7 @@ struct BackupSandbox {
       var request = RestoreRequest(part, on: master, of: Samples.spec)
       change(&request)
       report = try RestoreReport(
-        try await node.run(NodeTask.restore(request).script), on: master.name)
+        try await node.run(request.script), on: master.name)
     }
     return report
   }

@@ -88,7 +88,7 @@ extension InstallSandbox {
     try answer("10.1.1.49:8080", "/v2/groups?embed=group.groups", WorkloadSamples.groups)
     try answer("10.1.1.49:9000", "/v1/jobs?embed=schedules", jobs)
     return try await node.run(
-      NodeTask.ask(.workloads, at: Samples.spec.nodes(.master)[0].address).script,
+      QueryRequest<Workloads>(at: Samples.spec.nodes(.master)[0].address).script,
       before: start("http", "10.1.1.49:8080") + start("http", "10.1.1.49:9000"))
   }
 }

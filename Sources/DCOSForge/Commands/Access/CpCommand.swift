@@ -1,8 +1,6 @@
 import ArgumentParser
-import ForgeConfiguration
 import ForgeModel
 import ForgeReporting
-import ForgeSupport
 import ForgeWorkflows
 
 struct CpCommand: AsyncParsableCommand {

@@ -34,13 +34,8 @@ struct EndpointsCommand: AsyncParsableCommand {
     let endpoints = Endpoint.list(of: session.spec)
     let (readings, errors) =
       noCheck ? ([], []) : await WebCheck(try session.masterRelay()).ask(endpoints)
-    let text = EndpointText(endpoints, readings, tunnel: address)
-    switch output.output {
-    case .text:
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-      Console.standard.printNote(text.note(tunnel: tunnel.command))
-    case .json: Console.standard.printDocument(text.record(cluster: session.spec.name))
-    }
+    try output.output.print(
+      EndpointResult(session.spec, readings, tunnel: address, opener: tunnel.command))
     Console.standard.printWarnings(errors, in: session.spec)
     let responds = zip(endpoints, readings).contains { $0.service == .dashboard && $1.isAvailable }
     guard responds || noCheck else { throw ExitCode(ExitStatus.unreachable.rawValue) }

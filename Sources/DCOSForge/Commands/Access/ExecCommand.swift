@@ -1,10 +1,8 @@
 import ArgumentParser
+import ForgeFiles
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting
-import ForgeSSH
-import ForgeState
-import ForgeSupport
 import ForgeWorkflows
 import SystemPackage
 

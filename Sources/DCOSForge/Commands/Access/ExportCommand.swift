@@ -1,9 +1,8 @@
 import ArgumentParser
+import ForgeFiles
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting
-import ForgeState
-import ForgeSupport
 import ForgeWorkflows
 
 struct ExportCommand: AsyncParsableCommand {
@@ -37,13 +36,7 @@ struct ExportCommand: AsyncParsableCommand {
     let workloads = try await masters.workloads()
     let copies = try target.write(workloads)
     Console.standard.printNote(copies.map { "kept a copy: \($0)" }.joined(separator: "\n"))
-    if self.session.output == .json {
-      let record = ExportRecord(session.spec, workloads, directory: target.path)
-      Console.standard.printDocument(record)
-    } else {
-      let text = ExportText(workloads, directory: target.path)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    }
+    try self.session.output.print(ExportResult(session.spec, workloads, directory: target.path))
     if let first = workloads.definitions.first {
       let mode = LocalFile.mode(of: "\(target.path)/\(first.path)")
       Console.standard.printNote("note: the files may contain secrets, and have mode \(mode)")

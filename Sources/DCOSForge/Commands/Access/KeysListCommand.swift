@@ -1,7 +1,6 @@
 import ArgumentParser
 import ForgeModel
 import ForgeReporting
-import ForgeSupport
 import ForgeWorkflows
 
 struct KeysListCommand: AsyncParsableCommand {
@@ -21,11 +20,7 @@ struct KeysListCommand: AsyncParsableCommand {
     let output = self.session.output
     let session = try self.session.open()
     let listing = try await KeyListing(session.spec, keys: session.keys, context: session.context())
-    switch output {
-    case .text: Console.standard.printResult(KeyListingText(listing).lines.joined(separator: "\n"))
-    case .json:
-      Console.standard.printDocument(KeyListingRecord(cluster: session.spec.name, listing))
-    }
+    try output.print(KeyListingResult(cluster: session.spec.name, listing))
     Console.standard.printErrors(listing.unread.map(\.error), in: session.spec)
     if !listing.unread.isEmpty { throw ExitCode(ExitStatus.unreachable.rawValue) }
   }

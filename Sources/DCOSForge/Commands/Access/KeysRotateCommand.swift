@@ -2,7 +2,6 @@ import ArgumentParser
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
-import ForgePorts
 import ForgeWorkflows
 
 struct KeysRotateCommand: AsyncParsableCommand, ChangingCommand {

@@ -1,10 +1,8 @@
 import ArgumentParser
-import ForgeConfiguration
-import ForgeLibvirtXML
+import ForgeFiles
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeSSH
-import ForgeState
 import ForgeSupport
 import FoundationEssentials
 

@@ -22,7 +22,7 @@ struct TunnelCommand: AsyncParsableCommand {
     let session = try cluster.open()
     let address = session.tunnelAddress(tunnel)
     try await session.holdTunnel(at: address) {
-      Console.standard.printResult(EndpointText.lines(at: address).joined(separator: "\n"))
+      Console.standard.printResult(EndpointResult.lines(at: address).joined(separator: "\n"))
     }
   }
 }

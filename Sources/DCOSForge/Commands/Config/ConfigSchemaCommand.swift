@@ -1,6 +1,5 @@
 import ArgumentParser
 import ForgeConfiguration
-import ForgeSupport
 
 struct ConfigSchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ForgeConfiguration
 import ForgeRedaction
+import ForgeReporting
 import ForgeSupport
 
 struct ConfigShowCommand: ParsableCommand {
@@ -23,12 +24,9 @@ struct ConfigShowCommand: ParsableCommand {
       throw InvalidConfiguration(findings: reading.findings)
     }
     if !secrets.showSecrets { settings = Self.redacted(settings) }
-    let console = Console.standard
-    console.print(reading.findings)
-    switch output.output {
-    case .text: console.printData(ClusterFileText.yaml(settings))
-    case .json: console.printDocument(settings)
-    }
+    Console.standard.print(reading.findings)
+    try output.output.print(
+      BriefResult([ClusterFileText.yaml(settings)], isData: true, record: settings))
   }
 
   /// Redacts the URLs, which are the only values of a cluster file that can hold a secret.

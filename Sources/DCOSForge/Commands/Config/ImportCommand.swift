@@ -1,11 +1,10 @@
 import ArgumentParser
 import ForgeConfiguration
 import ForgeDCOS
+import ForgeFiles
 import ForgeModel
-import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSSH
-import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 import FoundationEssentials
@@ -109,15 +108,10 @@ struct ImportCommand: AsyncParsableCommand {
     let (paths, changed) = try files.write(cluster, update: update, earlier: earlier)
     let reading = files.read(bytes)
     guard let spec = reading.cluster else { throw InvalidConfiguration(findings: reading.findings) }
-    let text = ImportText(spec, cluster)
-    if printing.output == .json {
-      let record = ImportRecord(spec, cluster, files: paths, changes: update?.changes)
-      Console.standard.printDocument(record)
-    } else {
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    }
+    let result = ImportResult(spec, cluster, files: paths, changes: update?.changes)
+    try printing.output.print(result)
     Console.standard.printNote(
-      (text.warnings.map { "warning: \($0)" } + [
+      (result.warnings.map { "warning: \($0)" } + [
         changed.isEmpty ? "No file has changed." : "Wrote \(changed.joined(separator: ", ")).",
         "\(paths[0]) holds the configuration's secrets and has mode "
           + "\(LocalFile.mode(of: paths[0])).",

@@ -1,10 +1,9 @@
 import ArgumentParser
 import ForgeConfiguration
-import ForgeDCOS
 import ForgeEvents
+import ForgeFiles
 import ForgeGenconf
 import ForgeModel
-import ForgeState
 import ForgeSupport
 import FoundationEssentials
 import Glibc
@@ -17,9 +16,8 @@ struct InitCommand: ParsableCommand {
     discussion: """
       The DC/OS configuration consists of cluster.yaml and ip-detect in the genconf directory next \
       to the cluster file. Only missing files are written; --force also replaces the cluster file. \
-      It regenerates genconf files only if dcosforge 0.2.0 or earlier wrote them and you have not \
-      edited them. If you have ~/.ssh/id_ed25519.pub, it is listed in ssh.authorized_keys, so that \
-      adopt can recover a lost state directory.
+      If you have ~/.ssh/id_ed25519.pub, it is listed in ssh.authorized_keys, so that adopt can \
+      recover a lost state directory.
       With --from, init writes a practice copy of another cluster, on which to try an upgrade: the \
       same DC/OS version, configuration and number of masters, on VMs in a free subnet, with up to \
       three private agents and one public agent. Parameters that tie the configuration to the \
@@ -105,10 +103,8 @@ struct InitCommand: ParsableCommand {
     // If the directory cannot be created, writing the cluster file reports the error.
     _ = unsafe mkdir(directory.string, 0o777)
     if force {
-      let old = existingCluster
       try replaceFile(config, with: bytes, mode: 0o600)
       written = [config]
-      removeUneditedGenconf(of: old, unlessOf: reading.cluster)
     } else if try createIfMissing(config, bytes) {
       written = [config]
     }
@@ -189,21 +185,6 @@ struct InitCommand: ParsableCommand {
   }
 
   var genconf: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
-
-  /// Removes the genconf files that `init` in dcosforge 0.2.0 and earlier wrote for `old`. A file
-  /// stays if it has been edited, or if `new` needs the same contents.
-  private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {
-    for (file, next) in zip(ShippedGenconf.files(for: old), ShippedGenconf.files(for: new))
-    where file.bytes != next.bytes {
-      let path = genconf.appending(file.name).string
-      guard let text = FileManager.default.contents(atPath: path) else { continue }
-      if text.elementsEqual(file.bytes) {
-        try? FileManager.default.removeItem(atPath: path)
-      } else if !ShippedGenconf.followsClusterFile(Array(text)) {
-        Console.standard.printNote("kept your \(path); it may still contain the old addresses")
-      }
-    }
-  }
 
   private func createMissingGenconfFiles() throws -> [String] {
     let missing = GenconfDirectory(path: genconf.string).missing

@@ -1,10 +1,9 @@
 import ArgumentParser
-import ForgeConfiguration
 import ForgeEngine
+import ForgeFiles
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting
-import ForgeState
 import ForgeSupport
 import ForgeWorkflows
 import FoundationEssentials
@@ -69,10 +68,6 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
     }
     let outcome = try await withInterrupts { [recovery] in try await recovery.run(to: path) }
     progress.end()
-    if self.session.output == .json {
-      let record = InstallerRecord(cluster: session.spec.name, outcome)
-      return Console.standard.printDocument(record)
-    }
     let second = outcome.comparedWith.map { ", compared with \($0)" } ?? ""
     var notes = [
       "Recovered DC/OS \(outcome.build.version) from \(outcome.source)\(second): "
@@ -82,7 +77,7 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
       notes.append("To use it, set dcos.installer.source to its path.")
     }
     if source.sha256 != nil { notes.append("Set dcos.installer.sha256 to \(outcome.sum).") }
-    Console.standard.printNote(notes.joined(separator: "\n"))
-    Console.standard.printResult(path)
+    let record = InstallerRecord(cluster: session.spec.name, outcome)
+    try self.session.output.print(BriefResult([path], notes: notes, record: record))
   }
 }

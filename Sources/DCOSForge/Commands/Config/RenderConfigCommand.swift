@@ -1,8 +1,8 @@
 import ArgumentParser
+import ForgeFiles
 import ForgeGenconf
 import ForgeModel
 import ForgeRedaction
-import ForgeState
 
 struct RenderConfigCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,8 +1,6 @@
 import ArgumentParser
-import ForgeDCOS
 import ForgeModel
 import ForgeReporting
-import ForgeSupport
 import FoundationEssentials
 
 struct ValidateCommand: ParsableCommand {

@@ -1,11 +1,10 @@
 import ArgumentParser
 import ForgeEngine
+import ForgeFiles
 import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeReporting
-import ForgeState
-import ForgeSupport
 import ForgeWorkflows
 
 struct DiagnoseCommand: AsyncParsableCommand {
@@ -54,15 +53,8 @@ struct DiagnoseCommand: AsyncParsableCommand {
     }
     let status = try await session.status(of: selection, reading)
     diagnosis.health = await status.addingDrift(to: diagnosis.health)
-    switch self.session.output {
-    case .text:
-      Console.standard.printResult(
-        DiagnosisText(session.spec, diagnosis, trial: results ?? []).lines.joined(separator: "\n"))
-    case .json:
-      let record = DiagnosisRecord(
-        session.spec, diagnosis, trial: results, at: session.clock.wallMilliseconds)
-      Console.standard.printDocument(record)
-    }
+    try self.session.output.print(
+      DiagnosisResult(session.spec, diagnosis, trial: results, at: session.clock.wallMilliseconds))
     if results?.contains(where: { $0.outcome == .failed }) == true {
       diagnosis.health.verdict = .degraded
     }

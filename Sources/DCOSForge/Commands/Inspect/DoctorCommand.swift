@@ -1,13 +1,11 @@
 import ArgumentParser
 import ForgeEngine
-import ForgeEvents
+import ForgeFiles
 import ForgeHealth
 import ForgeLibvirt
 import ForgeModel
 import ForgePorts
 import ForgeReporting
-import ForgeState
-import ForgeSupport
 import ForgeWorkflows
 
 struct DoctorCommand: AsyncParsableCommand {
@@ -40,13 +38,7 @@ struct DoctorCommand: AsyncParsableCommand {
       hypervisors: Hypervisors(inspecting: spec), clock: SystemClock(),
       workstation: await Workstation.examined(for: spec))
     let checks = await doctor.examine()
-    let text = DoctorText(cluster: spec.name, checks)
-    switch session.output {
-    case .json:
-      Console.standard.printDocument(DoctorRecord(cluster: spec.name, checks))
-    case .text:
-      Console.standard.printResult((fix ? text.script : text.lines).joined(separator: "\n"))
-    }
+    try session.output.print(DoctorResult(cluster: spec.name, checks, asScript: fix))
     if checks.contains(where: { $0.state == .fail }) { throw ExitCode(1) }
   }
 }

@@ -1,9 +1,9 @@
 import ArgumentParser
 import ForgeEvents
+import ForgeFiles
 import ForgeModel
 import ForgePorts
 import ForgeReporting
-import ForgeState
 
 struct EventsCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(

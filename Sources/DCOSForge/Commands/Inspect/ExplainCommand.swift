@@ -25,18 +25,16 @@ struct ExplainCommand: ParsableCommand {
 
   func run() throws {
     guard let name else {
-      return try show(KnownFaultsRecord(KnownFaults.all)) {
-        KnownFaults.all.map { "\($0.id): \($0.title)" }
-      }
+      let lines = KnownFaults.all.map { "\($0.id): \($0.title)" }
+      return try output.output.print(BriefResult(lines, record: KnownFaultsRecord(KnownFaults.all)))
     }
     let faults = Glossary.fault(name).map { [$0] } ?? []
     let terms = Glossary.terms(name)
     if let found = GenconfParameters.named(name) {
-      try show(ParameterText(found).record) { ParameterText(found).lines }
+      try output.output.print(ParameterResult(found))
     } else if !faults.isEmpty || !terms.isEmpty {
-      try show(KnownFaultsRecord(faults, terms: terms)) {
-        faults.flatMap { KnownFaultText($0).lines } + terms.map(\.line)
-      }
+      let lines = faults.flatMap { KnownFaultText($0).lines } + terms.map(\.line)
+      try output.output.print(BriefResult(lines, record: KnownFaultsRecord(faults, terms: terms)))
     } else {
       let near = GenconfParameters.nearest(to: name) ?? KnownFaults.nearest(to: name)
       throw ForgeError(
@@ -49,13 +47,6 @@ struct ExplainCommand: ParsableCommand {
               + "(`man dcosforge`)"
           )
         ])
-    }
-  }
-
-  private func show(_ record: some Encodable & Sendable, _ lines: () -> [String]) throws {
-    switch output.output {
-    case .text: Console.standard.printResult(lines().joined(separator: "\n"))
-    case .json: Console.standard.printDocument(record)
     }
   }
 }

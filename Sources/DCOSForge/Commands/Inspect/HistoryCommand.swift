@@ -1,7 +1,6 @@
 import ArgumentParser
+import ForgeFiles
 import ForgeReporting
-import ForgeState
-import ForgeSupport
 
 struct HistoryCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -18,11 +17,6 @@ struct HistoryCommand: ParsableCommand {
   @OptionGroup var session: SessionOptions
 
   func run() throws {
-    let history = try session.open().stateDirectory.history()
-    switch session.output {
-    case .text:
-      Console.standard.printResult(HistoryText(history).lines.joined(separator: "\n"))
-    case .json: Console.standard.printDocument(HistoryRecord(history))
-    }
+    try session.output.print(HistoryResult(session.open().stateDirectory.history()))
   }
 }

@@ -2,9 +2,9 @@ import ArgumentParser
 import ForgeDCOS
 import ForgeEngine
 import ForgeEvents
+import ForgeFiles
 import ForgeModel
 import ForgeNodeProtocol
-import ForgeState
 import ForgeWorkflows
 import Glibc
 

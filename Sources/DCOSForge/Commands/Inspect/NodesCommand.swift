@@ -1,7 +1,5 @@
 import ArgumentParser
-import ForgeNodeProtocol
 import ForgeReporting
-import ForgeSupport
 import ForgeWorkflows
 
 struct NodesCommand: AsyncParsableCommand {
@@ -23,14 +21,6 @@ struct NodesCommand: AsyncParsableCommand {
     let masters = MasterQueries(session.spec, keys: session.keys, context: try session.context())
     async let drained = masters.drainedAgents()
     let listing = try await masters.nodes()
-    switch self.session.output {
-    case .text:
-      let text = NodeListingText(session.spec, listing, drained: await drained)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-      for note in text.notes { Console.standard.printNote("note: \(note)") }
-    case .json:
-      Console.standard.printDocument(
-        NodeListingRecord(session.spec, listing, drained: await drained))
-    }
+    try self.session.output.print(NodeListingResult(session.spec, listing, drained: await drained))
   }
 }

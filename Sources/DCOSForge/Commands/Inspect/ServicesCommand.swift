@@ -26,30 +26,21 @@ struct ServicesCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     let masters = MasterQueries(session.spec, keys: session.keys, context: try session.context())
-    let isJSON = self.session.output == .json
-    if marathon {
+    let output = self.session.output
+    guard !marathon else {
       let info = try await masters.marathon()
-      Console.standard.printData(
-        isJSON
-          ? try MarathonRecord(session.spec, info).prettyJSON() : try info.content.prettyJSON())
-    } else {
-      let listing = try await masters.services()
-      var apps: [MarathonApp]?
-      do throws(ForgeError) {
-        apps = try await masters.apps().apps
-      } catch {
-        Console.standard.printNote(
-          "note: the apps are not listed: \(session.redaction.text(error.summaryWithCause))")
-      }
-      if isJSON {
-        Console.standard.printDocument(ServiceListingRecord(session.spec, listing, apps: apps))
-      } else {
-        let tables = [
-          ServiceListingText(listing).lines, CapacityText(session.spec, listing.agents).lines,
-          apps.map { AppListingText($0).lines },
-        ].compactMap(\.self)
-        Console.standard.printResult(tables.joined(separator: [""]).joined(separator: "\n"))
-      }
+      let record = MarathonRecord(session.spec, info)
+      return try output.print(
+        BriefResult([info.content.prettyJSON()], isData: true, record: record))
     }
+    let listing = try await masters.services()
+    var apps: [MarathonApp]?
+    do throws(ForgeError) {
+      apps = try await masters.apps().apps
+    } catch {
+      Console.standard.printNote(
+        "note: the apps are not listed: \(session.redaction.text(error.summaryWithCause))")
+    }
+    try output.print(ServiceListingResult(session.spec, listing, apps: apps))
   }
 }

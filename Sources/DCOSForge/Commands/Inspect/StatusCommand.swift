@@ -1,11 +1,10 @@
 import ArgumentParser
 import ForgeEngine
+import ForgeFiles
 import ForgeHealth
 import ForgeModel
 import ForgePorts
 import ForgeReporting
-import ForgeState
-import ForgeSupport
 import ForgeWorkflows
 import Glibc
 
@@ -97,21 +96,14 @@ struct StatusCommand: AsyncParsableCommand {
 
   private func show(_ health: ClusterHealth, of session: Session) throws {
     let now = session.clock.wallMilliseconds
-    switch output {
-    case .text:
-      let text = StatusText(session.spec, health)
-      if short { return Console.standard.printResult(text.short) }
-      if watch != nil { Console.standard.clearScreen() }
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    case .json:
-      let record = StatusRecord(session.spec, health, at: now)
-      guard watch != nil else { return Console.standard.printDocument(record) }
-      Console.standard.printData(try record.lineJSON())
-    case .prometheus:
+    guard let format = OutputFormat(rawValue: output.rawValue) else {
       let backup = BackupCatalog(session.stateDirectory).lastGoodTime
       let metrics = StatusMetrics(session.spec, health, at: now, lastBackup: backup)
-      Console.standard.printData(metrics.text)
+      return Console.standard.printData(metrics.text)
     }
+    if watch != nil, output == .text, !short { Console.standard.clearScreen() }
+    try format.print(
+      StatusResult(session.spec, health, at: now, isShort: short), isOneOfMany: watch != nil)
   }
 }
 

@@ -1,8 +1,7 @@
 import ArgumentParser
 import CTerminal
+import ForgeFiles
 import ForgeReporting
-import ForgeState
-import ForgeSupport
 
 struct TimelineCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -28,15 +27,8 @@ struct TimelineCommand: ParsableCommand {
     let history = try session.open().stateDirectory.history()
     let run = try history.run(chosen.run)
     let other = try compare.map { try history.run($0) }
-    switch session.output {
-    case .text:
-      let columns = Int(ct_columns(1))
-      let text = TimelineText(
-        history, run, comparedWith: other, columns: columns > 0 ? columns : 100)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    case .json:
-      let record = TimelineRecord(history, run, comparedWith: other)
-      Console.standard.printDocument(record)
-    }
+    let columns = Int(ct_columns(1))
+    try session.output.print(
+      TimelineResult(history, run, comparedWith: other, columns: columns > 0 ? columns : 100))
   }
 }

@@ -56,13 +56,8 @@ struct WaitCommand: AsyncParsableCommand {
     let health = try await wait.until(goal, of: nodes, within: timeout.duration) {
       Console.standard.printNote(TerminalText("waiting: \($0)"))
     }
-    switch self.session.output {
-    case .text:
-      let names = isWhole ? [session.spec.name] : nodes.map(\.name.description)
-      Console.standard.printResult("\(names.joined(separator: ", ")): \(goal.rawValue)")
-    case .json:
-      let record = StatusRecord(session.spec, health, at: session.clock.wallMilliseconds)
-      Console.standard.printDocument(record)
-    }
+    let awaited = isWhole ? session.spec.name : nodes.map { "\($0.name)" }.joined(separator: ", ")
+    let record = StatusRecord(session.spec, health, at: session.clock.wallMilliseconds)
+    try self.session.output.print(BriefResult(["\(awaited): \(goal.rawValue)"], record: record))
   }
 }

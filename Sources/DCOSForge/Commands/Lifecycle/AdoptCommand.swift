@@ -1,9 +1,9 @@
 import ArgumentParser
 import ForgeEngine
+import ForgeFiles
 import ForgeKeys
 import ForgeModel
 import ForgePlanning
-import ForgeState
 import ForgeWorkflows
 
 struct AdoptCommand: AsyncParsableCommand {

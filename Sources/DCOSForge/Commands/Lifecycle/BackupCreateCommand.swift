@@ -1,12 +1,10 @@
 import ArgumentParser
 import ForgeEngine
+import ForgeFiles
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
-import ForgePorts
 import ForgeReporting
-import ForgeState
-import ForgeSupport
 import ForgeWorkflows
 
 struct BackupCreateCommand: AsyncParsableCommand {
@@ -103,17 +101,15 @@ struct BackupCreateCommand: AsyncParsableCommand {
           + "not respond")
     }
     if !contents.isVerified { Console.standard.printNote(archive.unverifiedWarning) }
-    if session.output == .text {
-      Console.standard.printNote(
-        "Saved \(archive.stores.names) and the configuration of DC/OS \(archive.release): "
-          + "\(ByteCount(bytes: archive.file.content.count).rounded)"
-          + (contents.isVerified ? ", verified" : "")
-          + ". The archive holds secrets and has mode \(LocalFile.mode(of: archive.path)).")
-      for path in deleted { Console.standard.printNote("Deleted \(path)") }
-      Console.standard.printResult(archive.path)
-    } else {
-      Console.standard.printDocument(BackupRecord(cluster: cluster, archive, deleted: deleted))
-    }
+    let summary =
+      "Saved \(archive.stores.names) and the configuration of DC/OS \(archive.release): "
+      + "\(ByteCount(bytes: archive.file.content.count).rounded)"
+      + (contents.isVerified ? ", verified" : "")
+      + ". The archive holds secrets and has mode \(LocalFile.mode(of: archive.path))."
+    try session.output.print(
+      BriefResult(
+        [archive.path], notes: [summary] + deleted.map { "Deleted \($0)" },
+        record: BackupRecord(cluster: cluster, archive, deleted: deleted)))
     guard contents.missingDatabases.isEmpty else {
       throw ForgeError(
         .step, "the backup lacks \(contents.missingDatabases.names)", on: archive.path,

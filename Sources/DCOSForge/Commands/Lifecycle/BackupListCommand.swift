@@ -1,10 +1,9 @@
 import ArgumentParser
 import ForgeEngine
+import ForgeFiles
 import ForgeModel
 import ForgePlanning
-import ForgePorts
 import ForgeReporting
-import ForgeState
 
 struct BackupListCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
@@ -27,11 +26,6 @@ struct BackupListCommand: AsyncParsableCommand {
     for warning in backups.compactMap({ $0.futureWarning(at: now) }) {
       Console.standard.printNote("warning: \(warning)")
     }
-    switch self.session.output {
-    case .text:
-      let text = BackupText(cluster: cluster, backups, at: now)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    case .json: Console.standard.printDocument(BackupsRecord(cluster: cluster, backups, at: now))
-    }
+    try self.session.output.print(BackupResult(cluster: cluster, backups, at: now))
   }
 }

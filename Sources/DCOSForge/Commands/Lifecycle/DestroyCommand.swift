@@ -3,7 +3,6 @@ import ForgeEngine
 import ForgeModel
 import ForgePlanning
 import ForgeReporting
-import ForgeSupport
 import ForgeWorkflows
 
 struct DestroyCommand: AsyncParsableCommand {
@@ -43,18 +42,13 @@ struct DestroyCommand: AsyncParsableCommand {
       let delegate = try session.quietDelegate(confirmation, self.session.output)
       return try await destroy(session, delegate.view.context).run(delegate: delegate)
     }
-    if self.session.output == .json {
-      let record = DestroyRecord(cluster: session.spec.name, removed: removed)
-      return Console.standard.printDocument(record)
-    }
-    Console.standard.printResult(
-      "\(session.spec.name): 0 owned objects left"
-        + (keepImage ? " except the base image and prepared layers" : ""))
-    let existing = session.spec.existingNodes.map(\.name.description)
-    if !existing.isEmpty {
-      Console.standard.printNote(
-        "Existing machines and their DC/OS are kept: \(existing.joined(separator: ", "))."
-      )
-    }
+    let name = session.spec.name
+    let exception = keepImage ? " except the base image and prepared layers" : ""
+    let existing = session.spec.existingNodes.map(\.name.description).joined(separator: ", ")
+    try self.session.output.print(
+      BriefResult(
+        ["\(name): 0 owned objects left" + exception],
+        notes: existing.isEmpty ? [] : ["Existing machines and their DC/OS are kept: \(existing)."],
+        record: DestroyRecord(cluster: name, removed: removed)))
   }
 }

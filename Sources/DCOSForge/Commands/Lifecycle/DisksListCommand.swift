@@ -1,7 +1,6 @@
 import ArgumentParser
 import ForgeModel
 import ForgeReporting
-import ForgeSupport
 import ForgeWorkflows
 
 struct DisksListCommand: AsyncParsableCommand {
@@ -20,13 +19,6 @@ struct DisksListCommand: AsyncParsableCommand {
   static func show(_ session: Session, as output: OutputFormat) async throws {
     let (disks, layers) = try await KeptDisks(session.spec, context: try session.context())
       .list(keys: session.keys) { Console.standard.printNote($0) }
-    switch output {
-    case .text:
-      let text = KeptDiskText(cluster: session.spec.name, disks, layers: layers)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    case .json:
-      let record = KeptDisksRecord(cluster: session.spec.name, disks, layers: layers)
-      Console.standard.printDocument(record)
-    }
+    try output.print(KeptDiskResult(cluster: session.spec.name, disks, layers: layers))
   }
 }

@@ -1,7 +1,4 @@
 import ArgumentParser
-import ForgeEngine
-import ForgeModel
-import ForgePlanning
 import ForgeWorkflows
 
 struct PlanCommand: AsyncParsableCommand {

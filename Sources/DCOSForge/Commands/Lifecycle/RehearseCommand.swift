@@ -1,13 +1,12 @@
 import ArgumentParser
 import ForgeEngine
 import ForgeEvents
+import ForgeFiles
 import ForgeGenconf
 import ForgeModel
 import ForgeRedaction
 import ForgeRehearsal
 import ForgeReporting
-import ForgeState
-import ForgeSupport
 import ForgeWorld
 
 struct RehearseCommand: AsyncParsableCommand {
@@ -109,14 +108,7 @@ struct RehearseCommand: AsyncParsableCommand {
       }
     if !usesRandomFaults, seed == nil { words.removeFirst() }
     let command = ([commandPrefix] + words).joined(separator: " ")
-    switch output.output {
-    case .text:
-      let text = RehearsalText(spec, simulationRun, command: command)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    case .json:
-      let record = RehearsalRecord(spec, simulationRun, command: command)
-      Console.standard.printDocument(record)
-    }
+    try output.output.print(RehearsalResult(spec, simulationRun, command: command))
     if simulationRun.violation != nil { throw ExitCode(ExitStatus.internalFault.rawValue) }
     if let killAt, let first = simulationRun.commandRuns.first, !first.isKilled {
       throw ForgeError(
@@ -157,14 +149,7 @@ struct RehearseCommand: AsyncParsableCommand {
   private func simulateMany(_ spec: ClusterSpec, _ range: ClosedRange<UInt64>) async throws {
     let commandPrefix = commandPrefix
     let summary = await Rehearsal(spec).simulate(seeds: range)
-    let command: @Sendable (UInt64) -> String = { "\(commandPrefix) --seed \($0)" }
-    switch output.output {
-    case .text:
-      let text = SeedSummaryText(summary, command: command)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    case .json:
-      Console.standard.printDocument(SeedSummaryRecord(summary, command: command))
-    }
+    try output.output.print(SeedSummaryResult(summary) { "\(commandPrefix) --seed \($0)" })
     if summary.firstViolation != nil { throw ExitCode(ExitStatus.internalFault.rawValue) }
   }
 }

@@ -1,10 +1,8 @@
 import ArgumentParser
 import ForgeEngine
-import ForgeEvents
 import ForgeModel
 import ForgePlanning
 import ForgeReporting
-import ForgeSupport
 import ForgeWorkflows
 
 struct RepairCommand: AsyncParsableCommand, ChangingCommand {
@@ -92,14 +90,7 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
   }
 
   private func list(_ problems: [Problem]?, of spec: ClusterSpec) throws {
-    switch session.output {
-    case .text:
-      let text = ProblemText(spec, problems, isRepairing: mode == .auto)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    case .json:
-      let record = ProblemsRecord(cluster: spec.name, problems ?? [])
-      guard mode == .auto else { return Console.standard.printDocument(record) }
-      Console.standard.printData(try record.lineJSON())
-    }
+    try session.output.print(
+      ProblemResult(spec, problems, isRepairing: mode == .auto), isOneOfMany: mode == .auto)
   }
 }

@@ -1,9 +1,9 @@
 import ArgumentParser
 import ForgeEngine
+import ForgeFiles
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
-import ForgeState
 import ForgeWorkflows
 
 struct RestoreCommand: AsyncParsableCommand, ChangingCommand {

@@ -64,11 +64,7 @@ struct SnapshotOptions: ParsableArguments {
       try await body(snapshots, delegate)
       return try await snapshots.awaitHealth()
     }
-    switch output {
-    case .text: Console.standard.printResult("\(session.spec.name): healthy")
-    case .json:
-      let record = StatusRecord(session.spec, health, at: session.clock.wallMilliseconds)
-      Console.standard.printDocument(record)
-    }
+    let record = StatusRecord(session.spec, health, at: session.clock.wallMilliseconds)
+    try output.print(BriefResult(["\(session.spec.name): healthy"], record: record))
   }
 }

@@ -1,6 +1,8 @@
 import ArgumentParser
 import ForgeClusterAccess
+import ForgeModel
 import ForgePlanning
+import ForgeReporting
 import ForgeWorkflows
 
 struct SnapshotDeleteCommand: AsyncParsableCommand {
@@ -34,6 +36,6 @@ struct SnapshotDeleteCommand: AsyncParsableCommand {
       try await snapshots.delete(name, delegate: delegate)
       return try await snapshots.list()
     }
-    try SnapshotListCommand.show(left, of: session, as: self.session.output)
+    try self.session.output.print(SnapshotResult(cluster: session.spec.name, left))
   }
 }

@@ -1,8 +1,6 @@
 import ArgumentParser
 import ForgeModel
-import ForgePlanning
 import ForgeReporting
-import ForgeSupport
 import ForgeWorkflows
 
 struct SnapshotListCommand: AsyncParsableCommand {
@@ -25,19 +23,6 @@ struct SnapshotListCommand: AsyncParsableCommand {
       session.spec, keys: session.keys, context: try session.context()
     )
     .list()
-    try Self.show(snapshots, of: session, as: self.session.output)
-  }
-
-  static func show(
-    _ snapshots: [SnapshotCatalog.Snapshot], of session: Session, as output: OutputFormat
-  ) throws {
-    switch output {
-    case .text:
-      let text = SnapshotText(cluster: session.spec.name, snapshots)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
-    case .json:
-      let record = SnapshotsRecord(cluster: session.spec.name, snapshots)
-      Console.standard.printDocument(record)
-    }
+    try self.session.output.print(SnapshotResult(cluster: session.spec.name, snapshots))
   }
 }

@@ -8,19 +8,19 @@ import ForgeWorkflows
 struct WipeCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
     commandName: "wipe",
-    abstract: "Reimage nodes: replace each VM with a new one of the same name and address.",
+    abstract: "Reimage nodes: give each a fresh system disk, and erase its old disks.",
     discussion: """
-      DC/OS has no uninstaller, so only a new disk makes a clean node. The new VM has no DC/OS on \
-      it. The next up reinstalls DC/OS; --rejoin does so right away. Agents are drained first. \
-      Unless you wipe all nodes, name one master at a time; it is wiped only \
-      while the others keep the quorum. If the node has no prepared layer, wipe builds one, which \
-      speeds up later VMs. No layer is used if the cluster file has a script that runs before the \
-      prerequisites.
+      DC/OS has no uninstaller, so only a new disk makes a clean node. The new VM has the same \
+      name and address, and no DC/OS. The next up reinstalls DC/OS; --rejoin does so right away. \
+      Agents are drained first. Unless you wipe all nodes, name one master at a time; it is wiped \
+      only while the others keep the quorum. If the node has no prepared layer, wipe builds one, \
+      which speeds up later VMs. No layer is used if the cluster file has a script that runs before \
+      the prerequisites.
 
-      A wipe takes hold of a node only when it powers that node's VM off, and of all its \
-      masters with the first. If it is stopped earlier, the node stays as it is, and a drained \
-      agent returns to service. With --keep-data-disks, it takes hold of one agent at a time, \
-      once that agent is drained; up finishes that agent, and wipes no other.
+      A wipe commits to a node only when it powers that node's VM off, and to all its masters with \
+      the first. If it is stopped earlier, the node stays as it is, and a drained agent returns to \
+      service. With --keep-data-disks, it commits to one agent at a time, once that agent is \
+      drained; up finishes that agent, and wipes no other.
 
       The last step erases the old disks, data disks included. Until then, --undo returns the node \
       to them, unless that would do harm: a master cannot return once its replacement has joined \
@@ -91,7 +91,7 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
     let nodes = try await selection.nodes(named: names, of: session, erasing: true).map(\.name)
     let extent: RunExtent = rejoin ? .cluster(until: .health) : .machines(of: nodes)
     let request = Request(
-      undo ? .undoWipe(nodes) : keepDataDisks ? .reimage(nodes) : .wipe(nodes, extent),
+      undo ? .undoWipe(nodes) : keepDataDisks ? .systemDiskWipe(nodes) : .wipe(nodes, extent),
       force: force, allowsDowntime: downtime.allowDowntime,
       usesPreparedLayer: !layers.noLayer)
     if dryRun.isOn {

@@ -4,7 +4,7 @@ import ForgeModel
 /// An owned reference to a libvirt domain (`virDomainPtr`).
 @safe
 struct DomainHandle: ~Copyable {
-  private let pointer: OpaquePointer
+  let pointer: OpaquePointer
 
   @unsafe
   init(owning pointer: OpaquePointer) { unsafe self.pointer = pointer }
@@ -115,14 +115,6 @@ struct DomainHandle: ~Copyable {
 
   func wake() throws(LibvirtError) {
     try unsafe checked { unsafe clv_domain_wake(pointer, $0) }
-  }
-
-  func suspend() throws(LibvirtError) {
-    try unsafe checked { unsafe clv_domain_suspend(pointer, $0) }
-  }
-
-  func save() throws(LibvirtError) {
-    try unsafe checked { unsafe clv_domain_save(pointer, $0) }
   }
 
   func discardSave() throws(LibvirtError) {

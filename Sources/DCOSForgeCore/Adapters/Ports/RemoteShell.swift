@@ -24,14 +24,14 @@ package protocol NodeConnection: AnyObject, Sendable {
   /// task. A command that a signal kills returns a result. Exceeding `timeout` throws a `timeout`
   /// error, and exceeding ``NodeTask/outputLimit`` a `step` error; both send SIGHUP.
   func run(
-    _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
+    _ task: any NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult
 
   /// Runs a task like ``run(_:timeout:output:)``, but keeps no output and sets no output limit on a
-  /// ``NodeTask/shell(_:)`` task. The node waits while `output` runs, and an error from it ends the
+  /// ``ShellRequest``. The node waits while `output` runs, and an error from it ends the
   /// call. Without `input`, standard input is empty.
   func stream(
-    _ task: NodeTask, input: CommandInput?, timeout: Duration,
+    _ task: any NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
   ) async throws(ForgeError) -> CommandResult.Status
 
@@ -57,13 +57,13 @@ package protocol NodeConnection: AnyObject, Sendable {
 
 extension NodeConnection {
   package func run(
-    _ task: NodeTask, timeout: Duration
+    _ task: any NodeTask, timeout: Duration
   ) async throws(ForgeError) -> CommandResult {
     try await run(task, timeout: timeout, output: nil)
   }
 
   package func stream(
-    _ task: NodeTask, timeout: Duration,
+    _ task: any NodeTask, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
   ) async throws(ForgeError) -> CommandResult.Status {
     try await stream(task, input: nil, timeout: timeout, output: output)

@@ -16,9 +16,9 @@ protocol CommandChannel: NodeConnection {
 
 extension CommandChannel {
   /// Runs a task whose script goes to standard input, so that it never appears in a process list.
-  /// Tasks other than ``NodeTask/shell(_:)`` run in bash as root.
+  /// Tasks other than a ``ShellRequest`` run in bash as root.
   package func run(
-    _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
+    _ task: any NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
   ) async throws(ForgeError) -> CommandResult {
     CommandResult(
       try await perform(
@@ -26,24 +26,23 @@ extension CommandChannel {
   }
 
   package func stream(
-    _ task: NodeTask, input: CommandInput?, timeout: Duration,
+    _ task: any NodeTask, input: CommandInput?, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
   ) async throws(ForgeError) -> CommandResult.Status {
-    var limit: Int? = task.outputLimit
-    if case .shell = task { limit = nil }
+    let limit = task is ShellRequest ? nil : task.outputLimit
     return try await perform(
       task, input: input, collectsOutput: false, limit: limit, timeout: timeout, output: output
     ).status
   }
 
   private func perform(
-    _ task: NodeTask, input: CommandInput? = nil, collectsOutput: Bool, limit: Int?,
+    _ task: any NodeTask, input: CommandInput? = nil, collectsOutput: Bool, limit: Int?,
     timeout: Duration,
     output: (@Sendable (OutputChunk) async throws(ForgeError) -> Void)?
   ) async throws(ForgeError) -> CommandOutcome {
     let nonce = RemoteCommand.nonce()
     let interpreter: RemoteCommand.Interpreter =
-      if case .shell = task { .loginShell } else { .rootBash(sudo: endpoint.sudo) }
+      task is ShellRequest ? .loginShell : .rootBash(sudo: endpoint.sudo)
     let (command, script) = try RemoteCommand.scriptRunner(
       task.script, interpreter, nonce: nonce, passesRemainingInput: input != nil)
     let reader = InputReader(

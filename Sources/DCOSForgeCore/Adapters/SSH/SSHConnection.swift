@@ -1,5 +1,4 @@
 package import ForgeModel
-import ForgeNodeProtocol
 package import ForgePorts
 
 /// An open libssh2 connection to a node.

@@ -1,5 +1,3 @@
-import ForgeModel
-
 extension Session {
   var channelsInUse: Int {
     operations.count { $0.channel != nil } + discarded.count + (spare == nil ? 0 : 1)

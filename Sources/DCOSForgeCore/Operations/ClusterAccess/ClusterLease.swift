@@ -1,6 +1,6 @@
+import ForgeFiles
 package import ForgeModel
 package import ForgePorts
-import ForgeState
 import ForgeSupport
 
 /// The lease on a cluster, which at most one run across all workstations holds, for as long as it

@@ -94,10 +94,7 @@ package struct FaultWatch {
     let request = LogRequest(
       units: suspect.component.units(for: node.role), lines: 300,
       start: .secondsAgo(clock.now.since(since).wholeSeconds - 1))
-    guard
-      let result = try? await connections.run(.readLogs(request), on: node, timeout: .seconds(10))
-    else { return nil }
-    return LogReport.entries(in: result.standardOutput, of: node.name).0.lazy
+    return try? await connections.run(request, on: node, timeout: .seconds(10)).entries.lazy
       // After a reboot, Mesos quotes an error from which it recovers (slave.cpp, `Slave::recover`),
       // so that line does not show a fatal fault.
       .filter { !$0.message.contains("Falling back to recover as a new agent") }

@@ -42,7 +42,8 @@ extension HealthReader {
   ) {
     let marked = Set(
       ownership.vms.filter {
-        $0.record.state == .running && ($0.metadata.awaitsReactivation || $0.metadata.isReimaging)
+        $0.record.state == .running
+          && ($0.metadata.awaitsReactivation || $0.metadata.isWipingSystemDisk)
       }.map(\.metadata.node))
     // An agent that a run has closed and stopped is reopened by `start`.
     let stopped = Set(ownership.vms.filter { !$0.record.state.isOn }.map(\.metadata.node))

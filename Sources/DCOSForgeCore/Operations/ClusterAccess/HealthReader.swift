@@ -207,10 +207,10 @@ package struct HealthReader: Sendable {
   ) async throws(ForgeError) -> (HealthReport, CommandResult.Delay) {
     let printed = Locked<[UInt8]>([])
     do throws(ForgeError) {
-      let result = try await connections.run(.readHealth(request), on: node, timeout: timeout) {
+      let result = try await connections.result(of: request, on: node, timeout: timeout) {
         if case .standardOutput(let bytes) = $0 { printed.withLock { $0 += bytes } }
       }
-      return (try HealthReport(result, on: node.name), result.delay)
+      return (try request.report(of: result, on: node.name), result.delay)
     } catch {
       guard error.category == .timeout else { throw error }
       let output = String(decoding: printed.withLock(\.self), as: UTF8.self)

@@ -29,7 +29,7 @@ extension Hypervisor {
       do throws(ForgeError) {
         var storage = try await storage(as: name, of: identity, forRemoval: forRemoval)
         let isRemovingVMs = identity.owned(among: storage.domains).contains {
-          $0.metadata.isPendingReplacement || $0.metadata.isReimaging
+          $0.metadata.isPendingReplacement || $0.metadata.isWipingSystemDisk
             || identity.spec.node($0.metadata.node) == nil
         }
         if isRemovingVMs, !forRemoval {

@@ -19,7 +19,7 @@ extension KeptData {
     let names = listings.values.flatMap { (try? $0.get()) ?? [] }
     guard
       names.contains(where: { identity.isNodeDisk($0) && !attached.contains($0) })
-        || vms.contains(where: { $1.isPendingReplacement || $1.isReimaging }),
+        || vms.contains(where: { $1.isPendingReplacement || $1.isWipingSystemDisk }),
       let observed = try? await Observer.readHypervisorObjects(
         of: spec, context, reachableOnly: true)
     else { return KeptData() }

@@ -84,8 +84,7 @@ package final class MasterLeaseStore: LeaseStore {
   private func send(
     _ request: LeaseRequest, to master: NodeSpec, timeout: Duration
   ) async throws(ForgeError) -> Lease? {
-    let result = try await connections.run(.lease(request), on: master, timeout: timeout)
-    let report = try MaintenanceReport(result, of: "keeping the lease", on: master.name)
-    return Lease(line: report.detail, of: cluster)
+    Lease(
+      line: try await connections.run(request, on: master, timeout: timeout).detail, of: cluster)
   }
 }

@@ -25,8 +25,7 @@ package struct MesosClient: Sendable {
   package func agents(
     via master: NodeSpec, id: String? = nil
   ) async throws(ForgeError) -> AgentsReport {
-    let result = try await run(.listAgents(at: master.address, only: id), on: master)
-    return try AgentsReport(result, at: master.address, on: master.name)
+    try await connections.run(AgentsRequest(at: master.address, only: id), on: master)
   }
 
   /// Returns all agents from the ``AgentListCache``, or nil if it has no recent enough list yet.
@@ -42,18 +41,15 @@ package struct MesosClient: Sendable {
   /// Calls Mesos's operator API. Returns false if Mesos does not know the agent to mark gone.
   @discardableResult
   package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) -> Bool {
-    let result = try await run(.callMesos(call, at: master.address), on: master)
-    return try call.check(result, on: master.name)
+    try await connections.run(OperatorCallRequest(call, at: master.address), on: master)
   }
 
   package func services(via master: NodeSpec) async throws(ForgeError) -> ServicesReport {
-    try ServicesReport(try await query(.services, on: master), on: master)
+    try await query(on: master)
   }
 
   package func deployments() async throws(ForgeError) -> DeploymentsReport {
-    try await throughAnyMaster { (master) async throws(ForgeError) in
-      try DeploymentsReport(try await query(.deployments, on: master), on: master)
-    }
+    try await throughAnyMaster { (master) async throws(ForgeError) in try await query(on: master) }
   }
 
   /// Returns Marathon's apps and pods, through the first master that has them. The masters are
@@ -64,7 +60,7 @@ package struct MesosClient: Sendable {
 
   private func apps(via master: NodeSpec) async throws(ForgeError) -> AppsReport {
     let timeout = max(.seconds(60), connections.queryTimeout)
-    var report = try AppsReport(try await query(.apps, on: master, timeout: timeout), on: master)
+    var report: AppsReport = try await query(on: master, timeout: timeout)
     guard
       report.apps.contains(where: {
         $0.replicas.contains { $0.agentID != nil && $0.address == nil }
@@ -95,8 +91,7 @@ package struct MesosClient: Sendable {
       let ports = Array(apps.flatMap(\.portsToProbe).uniqued())
       guard !ports.isEmpty else { return apps }
       let timeout = connections.queryTimeout + .milliseconds(20) * ports.count
-      let result = try await run(.probePorts(ports), on: master, timeout: timeout)
-      let open = try PortsReport(result, asked: ports, on: master.name).open
+      let open = try await connections.run(PortsRequest(ports), on: master, timeout: timeout).open
       for index in apps.indices { apps[index].judge(openPorts: open) }
       return apps
     }
@@ -106,8 +101,8 @@ package struct MesosClient: Sendable {
   /// tried, because from Marathon 1.8 on a repeated request kills the replacement.
   package func kill(_ path: String) async throws(ForgeError) {
     let master = master(inRound: lastResponder.withLock(\.self))
-    let result = try await run(.killReplica(path: path, at: master.address), on: master)
-    guard let rejection = try KillReport(result, on: master.name).rejection else { return }
+    let report = try await connections.run(KillRequest(path: path, at: master.address), on: master)
+    guard let rejection = report.rejection else { return }
     throw ForgeError(
       .step, "Marathon did not kill a task", observed: rejection, disposition: .retry)
   }
@@ -115,7 +110,7 @@ package struct MesosClient: Sendable {
   package func maintenanceSchedule(via master: NodeSpec) async throws(ForgeError)
     -> MaintenanceSchedule
   {
-    try MaintenanceSchedule(try await query(.maintenance, on: master), on: master)
+    try await query(on: master)
   }
 
   /// Tries the masters in turn, beginning with the one that last succeeded.
@@ -142,8 +137,8 @@ package struct MesosClient: Sendable {
   package func residentInstances(
     afterReleasing released: [ResidentInstance] = [], via master: NodeSpec
   ) async throws(ForgeError) -> [ResidentInstance] {
-    let result = try await run(.releaseInstances(released, at: master.address), on: master)
-    return try ResidentsReport(result, on: master).instances
+    let request = ResidentsRequest(releasing: released, at: master.address)
+    return try await connections.run(request, on: master).instances
   }
 
   /// Returns the most complete workload definitions of Marathon and Metronome that a master gives.
@@ -154,8 +149,7 @@ package struct MesosClient: Sendable {
     for master in masters where best?.failures.isEmpty != true {
       do throws(ForgeError) {
         let timeout = max(.seconds(120), connections.queryTimeout)
-        let response = try Workloads(
-          try await query(.workloads, on: master, timeout: timeout), on: master)
+        let response: Workloads = try await query(on: master, timeout: timeout)
         if response.failures.count < best?.failures.count ?? .max { best = response }
       } catch {
         errors.append(error)
@@ -166,22 +160,18 @@ package struct MesosClient: Sendable {
   }
 
   package func settings() async throws(ForgeError) -> MesosSettings {
-    try await firstResponse(to: .settings, timeout: connections.queryTimeout) {
-      (result, node) throws(ForgeError) in try MesosSettings(result, on: node)
-    }
+    try await firstResponse(timeout: connections.queryTimeout)
   }
 
   /// Queries all masters at once, so that nobody waits for one that is down.
-  package func firstResponse<Response: Sendable>(
-    to question: ClusterQuery, timeout: Duration,
-    parse: @escaping @Sendable (CommandResult, NodeSpec) throws(ForgeError) -> Response
-  ) async throws(ForgeError) -> Response {
+  package func firstResponse<Response: QueryReport>(timeout: Duration) async throws(ForgeError)
+    -> Response
+  {
     try await withTaskGroup(of: Result<Response, ForgeError>.self) { group in
       for master in masters {
         group.addTask {
           do throws(ForgeError) {
-            return .success(
-              try parse(try await query(question, on: master, timeout: timeout), master))
+            return .success(try await query(on: master, timeout: timeout))
           } catch {
             return .failure(error)
           }
@@ -212,26 +202,22 @@ package struct MesosClient: Sendable {
   // MARK: agents
 
   package func state(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport {
-    try AgentStateReport(await query(.agentState, on: agent), on: agent)
+    try await query(on: agent)
   }
 
   /// Returns the agent's state as a master gets it, or nil if the agent does not answer.
   package func liveState(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport? {
     try await throughAnyMaster { (master) async throws(ForgeError) in
-      let result = try await run(.ask(.agentState, at: agent.address), on: master)
-      return try? AgentStateReport(result, on: agent)
+      let request = QueryRequest<AgentStateReport>(at: agent.address)
+      let result = try await connections.result(
+        of: request, on: master, timeout: connections.queryTimeout)
+      return try? request.report(of: result, on: agent.name)
     }
   }
 
-  private func query(
-    _ question: ClusterQuery, on node: NodeSpec, timeout: Duration? = nil
-  ) async throws(ForgeError) -> CommandResult {
-    try await run(.ask(question, at: node.address), on: node, timeout: timeout)
-  }
-
-  private func run(
-    _ task: NodeTask, on node: NodeSpec, timeout: Duration? = nil
-  ) async throws(ForgeError) -> CommandResult {
-    try await connections.run(task, on: node, timeout: timeout ?? connections.queryTimeout)
+  private func query<Report: QueryReport>(on node: NodeSpec, timeout: Duration? = nil)
+    async throws(ForgeError) -> Report
+  {
+    try await connections.run(QueryRequest(at: node.address), on: node, timeout: timeout)
   }
 }

@@ -92,12 +92,12 @@ extension VMMetadata {
   fileprivate func outdatesCopy(of old: VMMetadata) -> Bool {
     let clearedMarks = old.lifecycle.marks.subtracting(lifecycle.marks)
     return hasCompletedFirstBoot != old.hasCompletedFirstBoot
-      || lifecycle.reimage != old.lifecycle.reimage
+      || lifecycle.systemDiskWipe != old.lifecycle.systemDiskWipe
       || old.isPendingReplacement && !isPendingReplacement
       || old.awaitsDiskSetup && !awaitsDiskSetup
       || !clearedMarks.isDisjoint(with: [.quorum, .verification, .blank])
       || agentID != old.agentID || parts != old.parts || userKeys != old.userKeys
-      || revokedKeys != old.revokedKeys || nextHostKey != old.nextHostKey || drain != old.drain
-      || access != old.access
+      || revokedKeys != old.revokedKeys || lifecycle.nextHostKey != old.lifecycle.nextHostKey
+      || drain != old.drain || access != old.access
   }
 }

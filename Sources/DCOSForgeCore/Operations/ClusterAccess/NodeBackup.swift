@@ -1,9 +1,9 @@
+import ForgeFiles
 import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePlanning
 import ForgePorts
-import ForgeState
 import ForgeSupport
 import Glibc
 
@@ -221,9 +221,7 @@ package struct NodeBackup: Sendable {
     let file = try path.map { (path) throws(ForgeError) in
       try AtomicFile(at: path, replacing: false)
     }
-    let result = try await connections.run(
-      .backUp(request), on: node, timeout: spec.limits.transfer)
-    let report = try BackupReport(result, on: node.name)
+    let report = try await connections.run(request, on: node, timeout: spec.limits.transfer)
     var failure: ForgeError?
     do throws(ForgeError) {
       if let path { try Self.checkSpace(for: report.size, at: path) }
@@ -234,7 +232,7 @@ package struct NodeBackup: Sendable {
     // The archive on the node contains secrets. If this removal fails, the next backup removes the
     // archive.
     request.onlyRemovesArchive = true
-    _ = try? await connections.run(.backUp(request), on: node, timeout: connections.queryTimeout)
+    _ = try? await connections.run(request, on: node)
     if let failure { throw failure }
     return report
   }

@@ -7,7 +7,7 @@ extension NodeConnections {
   package nonisolated func checkpointedVolumes(of agents: [NodeSpec]) async
     -> [NodeName: Set<String>]
   {
-    await volumes(.repairMesos(.listCheckpointedVolumes), on: agents, timeout: queryTimeout)
+    await volumes(VolumesRequest.checkpointed, on: agents, timeout: queryTimeout)
   }
 
   /// Returns those of the volumes that each master's ZooKeeper would load from its files.
@@ -15,18 +15,17 @@ extension NodeConnections {
     among ids: Set<String>, on masters: [NodeSpec], timeout: Duration
   ) async -> [NodeName: Set<String>] {
     guard !ids.isEmpty else { return [:] }
-    let task = NodeTask.repairZooKeeper(.listUnknown(volumes: ids.sorted()))
+    let task = UnknownVolumesRequest(among: ids.sorted())
     return await volumes(task, on: masters, timeout: timeout).mapValues { unknown in
       ids.filter { !unknown.contains($0.shortened(to: 255).escaped) }
     }
   }
 
-  private nonisolated func volumes(_ task: NodeTask, on nodes: [NodeSpec], timeout: Duration) async
-    -> [NodeName: Set<String>]
-  {
+  private nonisolated func volumes(
+    _ task: some NodeTask<SystemVolumes>, on nodes: [NodeSpec], timeout: Duration
+  ) async -> [NodeName: Set<String>] {
     await onEach(nodes, atOnce: 64) { (node) async throws(ForgeError) in
-      Set(
-        try SystemVolumes(try await self.run(task, on: node, timeout: timeout), on: node.name).ids)
+      Set(try await self.run(task, on: node, timeout: timeout).ids)
     }.compactMapValues { try? $0.get() }
   }
 }

@@ -22,8 +22,16 @@ package actor NodeConnections {
     queryTimeout = max(.seconds(30), spec.limits.answer)
   }
 
-  package func run(
-    _ task: NodeTask, on node: NodeSpec, timeout: Duration,
+  /// Runs the task, and parses its output outside the actor.
+  package nonisolated func run<Request: NodeTask>(
+    _ task: Request, on node: NodeSpec, timeout: Duration? = nil
+  ) async throws(ForgeError) -> Request.Report {
+    let result = try await result(of: task, on: node, timeout: timeout ?? queryTimeout)
+    return try task.report(of: result, on: node.name)
+  }
+
+  package func result(
+    of task: any NodeTask, on node: NodeSpec, timeout: Duration,
     output: (@Sendable (OutputChunk) -> Void)? = nil
   ) async throws(ForgeError) -> CommandResult {
     try await with(node) { (connection) async throws(ForgeError) in
@@ -32,7 +40,7 @@ package actor NodeConnections {
   }
 
   package func stream(
-    _ task: NodeTask, input: CommandInput? = nil, on node: NodeSpec, timeout: Duration,
+    _ task: any NodeTask, input: CommandInput? = nil, on node: NodeSpec, timeout: Duration,
     output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
   ) async throws(ForgeError) -> CommandResult.Status {
     try await with(node) { (connection) async throws(ForgeError) in
@@ -59,8 +67,8 @@ package actor NodeConnections {
     _ artifact: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec,
     timeout: Duration, progress: @escaping @Sendable (Int64) -> Void = { _ in }
   ) async throws(ForgeError) -> Bool {
-    let remoteChecksum = try await run(.checksum(path: path), on: node, timeout: timeout)
-    if ChecksumReport(remoteChecksum).sum == artifact.sum.description { return false }
+    let remoteChecksum = try await run(ChecksumRequest(path: path), on: node, timeout: timeout)
+    if remoteChecksum == artifact.sum.description { return false }
     try await with(node) { (connection) async throws(ForgeError) in
       try await connection.upload(
         artifact.content, to: path, mode: mode, timeout: timeout, progress: progress)
@@ -121,9 +129,7 @@ package actor NodeConnections {
   ) async -> QuorumRound {
     let addresses = masters.map(\.address)
     let readings = await onEach(some ?? masters) { (master) async throws(ForgeError) in
-      let result = try await self.run(
-        .readQuorum(masters: addresses), on: master, timeout: self.queryTimeout)
-      return try QuorumReport(result, on: master.name)
+      try await self.run(QuorumRequest(masters: addresses), on: master)
     }
     return QuorumRound(readings)
   }
@@ -133,8 +139,7 @@ package actor NodeConnections {
     _ nodes: [NodeSpec]
   ) async -> [NodeName: Result<NodeDescription, ForgeError>] {
     await onEach(nodes) { (node) async throws(ForgeError) in
-      try NodeDescription(
-        try await self.run(.describe, on: node, timeout: self.queryTimeout * 2), on: "\(node.name)")
+      try await self.run(DescriptionRequest(), on: node, timeout: self.queryTimeout * 2)
     }
   }
 

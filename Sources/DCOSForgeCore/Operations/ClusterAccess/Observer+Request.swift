@@ -3,8 +3,6 @@ import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
-import ForgePorts
-import ForgeSupport
 
 extension Observer {
   private var spec: ClusterSpec { blueprint.wanted.spec }
@@ -17,7 +15,7 @@ extension Observer {
   {
     var observed = ObservedCluster(hypervisors: [:])
     switch blueprint.request.action {
-    case .up, .wipe, .reimage, .repair(.machines):
+    case .up, .wipe, .systemDiskWipe, .repair(.machines):
       observed =
         if let earlier { try await adapting(earlier) } else {
           try await observeNodes(awaitingShutdowns: awaits)

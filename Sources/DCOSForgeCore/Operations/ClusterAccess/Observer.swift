@@ -4,7 +4,6 @@ import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 import ForgePorts
-import ForgeState
 import ForgeSupport
 
 /// A reader of the cluster state that a plan is based on.
@@ -93,7 +92,7 @@ package struct Observer: Sendable {
   ) async -> [NodeName: Result<SystemVolumes, ForgeError>] {
     let vmMetadata = blueprint.identity.owned(among: observed.domains).filter { record, metadata in
       record.state == .running && !observed.uninspected.contains(metadata.node)
-        && (blueprint.request.reimaging.contains(metadata.node)
+        && (blueprint.request.keepingDataDisks.contains(metadata.node)
           || metadata.awaitsNewSystemDisk)
     }.map(\.metadata)
     guard !vmMetadata.isEmpty else { return [:] }
@@ -102,9 +101,8 @@ package struct Observer: Sendable {
     }
     let agents = blueprint.wanted.spec.nodes.filter { mounts[$0.name] != nil }
     return await connections.onEach(agents) { (agent) async throws(ForgeError) in
-      let task = NodeTask.repairMesos(.listVolumes(mounts: mounts[agent.name] ?? []))
-      let result = try await connections.run(task, on: agent, timeout: connections.queryTimeout)
-      return try SystemVolumes(result, on: agent.name)
+      try await connections.run(
+        VolumesRequest.onSystemDisk(mounts: mounts[agent.name] ?? []), on: agent)
     }
   }
 
@@ -248,10 +246,9 @@ package struct Observer: Sendable {
 
   func readFacts(_ node: NodeSpec) async -> ObservedCluster.Node {
     do throws(ForgeError) {
-      let result = try await connections.run(
-        .facts(blueprint.factsRequest(node)), on: node,
+      let report = try await connections.run(
+        blueprint.factsRequest(node), on: node,
         timeout: max(Self.factsTimeout, blueprint.wanted.spec.limits.answer))
-      let report = try FactsReport(result, on: node.name)
       return .facts(report)
     } catch {
       return .unreachable(error)

@@ -69,9 +69,7 @@ package struct TrialRunner: Sendable {
     let connections = self.connections
     let reports = await connections.onEach(masters) {
       (master: NodeSpec) async throws(ForgeError) -> TrialReport in
-      let task = NodeTask.trial(TrialRequest(.check, run: "", at: master.address))
-      let result = try await connections.run(task, on: master, timeout: connections.queryTimeout)
-      return try TrialReport(result, on: master.name)
+      try await connections.run(TrialRequest(.check, run: "", at: master.address), on: master)
     }
     for master in masters {
       if case .success(let report)? = reports[master.name], report.isRefused {
@@ -165,10 +163,9 @@ package struct TrialRunner: Sendable {
   ) async -> (report: TrialReport?, reason: String) {
     let master = mesos.master(inRound: round)
     do throws(ForgeError) {
-      let result = try await connections.run(
-        .trial(TrialRequest(part, run: run, at: master.address)), on: master,
+      let report = try await connections.run(
+        TrialRequest(part, run: run, at: master.address), on: master,
         timeout: connections.queryTimeout + .seconds(45))
-      let report = try TrialReport(result, on: master.name)
       if report.apps == nil, !report.isRefused { round += 1 }
       return (report, report.reason)
     } catch {

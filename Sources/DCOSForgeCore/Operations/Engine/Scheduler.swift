@@ -1,6 +1,5 @@
 import ForgeModel
 import ForgePlanning
-import ForgeSupport
 import HeapModule
 
 /// The logic that decides which steps may start, given their dependencies and `parallel` limits. It

@@ -1,7 +1,6 @@
 import ForgeDCOS
 package import ForgeHealth
 package import ForgeModel
-import ForgeNodeProtocol
 
 /// A cluster's health in version 0.0.4 of Prometheus's text exposition format, for the node
 /// exporter's textfile collector.

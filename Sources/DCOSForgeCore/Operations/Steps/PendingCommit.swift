@@ -27,7 +27,7 @@ package final class PendingCommit: Sendable {
   /// Records the node's wipe, if it is planned, and advances its generation. All masters of a wipe
   /// are recorded at once. Wiping only some could leave a minority that later runs mistake for the
   /// cluster's last copy, or an empty majority that outvotes the rest.
-  func takeHold(of node: NodeName, _ context: StepContext) async throws(ForgeError) {
+  func store(for node: NodeName, _ context: StepContext) async throws(ForgeError) {
     guard let wipe, wipe.generations[node] != nil, !nodes.contains(node),
       let own = context.spec.node(node)
     else { return }

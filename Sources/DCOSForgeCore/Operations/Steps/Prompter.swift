@@ -96,11 +96,11 @@ package final class Prompter: Sendable {
       let began = forge.clock.now
       do throws(ForgeError) {
         isStarting = false
-        let result = try await connections.run(
-          .prompt(PromptRequest(left, masters: masters.map(\.address))), on: node,
-          timeout: PromptRequest.duration + connections.queryTimeout)
-        isStarting = record(PromptRecord.all(in: result), among: left, on: node.name)
-        guard result.succeeded else { throw NodeReport.failure(result, of: "the watch") }
+        let request = PromptRequest(left, masters: masters.map(\.address))
+        let result = try await connections.result(
+          of: request, on: node, timeout: PromptRequest.duration + connections.queryTimeout)
+        isStarting = record(request.report(of: result, on: node.name), among: left, on: node.name)
+        guard result.succeeded else { throw NodeReport.failure(result, of: request.action) }
         guard isStarting || forge.clock.now.since(began) > PromptRequest.duration / 2 else {
           throw ForgeError(.step, "the watch ended early")
         }

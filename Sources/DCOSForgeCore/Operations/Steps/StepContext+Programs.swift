@@ -14,8 +14,8 @@ extension StepContext {
   /// lost connections and reboots. After any error but a `step` error, the program may still run.
   ///
   /// Output is not streamed as progress: a multi-line secret can only be redacted as a whole.
-  func runOnce(
-    _ program: OperatorProgram, on node: NodeSpec, task: (OperatorProgram.Attempt) -> NodeTask
+  func runOnce<Request: NodeTask<ScriptReport>>(
+    _ program: OperatorProgram, on node: NodeSpec, task: (OperatorProgram.Attempt) -> Request
   ) async throws(ForgeError) -> ScriptReport {
     // The last report must arrive before the step's own deadline.
     let end = min(
@@ -26,10 +26,9 @@ extension StepContext {
       let patience = max(1, min(end.since(now).wholeSeconds, Self.longestPatience))
       var report: ScriptReport
       do throws(ForgeError) {
-        let result = try await run(
+        report = try await run(
           task(.init(run: forge.began, patience: patience)), on: node,
           timeout: .seconds(patience) + connections.queryTimeout * 2)
-        report = try ScriptReport(result, on: node.name)
         guard report.state != .stopping else {
           throw ForgeError(
             .unreachable, "is shutting down", on: "\(node.name)", disposition: .retry,

@@ -69,24 +69,21 @@ struct StepContext: Sendable {
     }
   }
 
-  func run(
-    _ task: NodeTask, on node: NodeSpec, timeout: Duration
-  ) async throws(ForgeError) -> CommandResult {
-    try await gate.incur(task.losses(on: node.name)) { () async throws(ForgeError) in
-      try await connections.run(task, on: node, timeout: timeout)
-    }
-  }
-
-  func runWithProgress(
-    _ task: NodeTask, on node: NodeSpec, timeout: Duration
-  ) async throws(ForgeError) -> CommandResult {
-    try await gate.incur(task.losses(on: node.name)) { () async throws(ForgeError) in
-      try await connections.run(task, on: node, timeout: timeout) { chunk in
-        guard case .standardError(let bytes) = chunk, let line = ReportText.lastLine(of: bytes)
+  /// Runs a task. With `showsProgress`, the lines of its standard error become the step's progress.
+  func run<Request: NodeTask>(
+    _ task: Request, on node: NodeSpec, timeout: Duration? = nil, showsProgress: Bool = false
+  ) async throws(ForgeError) -> Request.Report {
+    let timeout = timeout ?? connections.queryTimeout
+    let result = try await gate.incur(losses(of: task, on: node.name)) {
+      () async throws(ForgeError) in
+      try await connections.result(of: task, on: node, timeout: timeout) { chunk in
+        guard showsProgress, case .standardError(let bytes) = chunk,
+          let line = ReportText.lastLine(of: bytes)
         else { return }
         progress(Redaction().text(line))
       }
     }
+    return try task.report(of: result, on: node.name)
   }
 
   /// Uploads a file unless the node already has it, and returns whether it did.
@@ -146,31 +143,27 @@ struct StepContext: Sendable {
   }
 
   func facts(of node: NodeSpec) async throws(ForgeError) -> FactsReport {
-    let result = try await run(
-      .facts(blueprint.factsRequest(node)), on: node, timeout: connections.queryTimeout)
-    return try FactsReport(result, on: node.name)
+    try await run(blueprint.factsRequest(node), on: node)
   }
-}
 
-extension NodeTask {
-  /// Returns what running this task on the node is certain to destroy or interrupt.
-  fileprivate func losses(on node: NodeName) -> [Loss.Key] {
+  /// Returns what running the task on the node is certain to destroy or interrupt.
+  private func losses(of task: any NodeTask, on node: NodeName) -> [Loss.Key] {
     let interruption = Loss.Key(.interrupt, .services, of: node)
-    return switch self {
-    case .upgrade, .repairZooKeeper(.reset), .repairZooKeeper(.repairEpochs),
-      .repairMesos(.packLog), .repairMesos(.installLog):
+    return switch task {
+    case is Upgrade, ZooKeeperRepair.reset, ZooKeeperRepair.repairEpochs, MesosRepair.packLog,
+      MesosRepair.installLog:
       [interruption]
-    case .setAttributes(let request) where request.part == .extend: [interruption]
-    case .setAttributes(let request) where request.part == .replace:
+    case let request as AttributeRequest where request.part == .extend: [interruption]
+    case let request as AttributeRequest where request.part == .replace:
       [interruption, Loss.Key(.interrupt, .tasks, of: node), Loss.Key(.detach, .agent, of: node)]
-    case .restartUnits(let units):
-      units.map {
+    case let request as RestartUnitsRequest:
+      request.units.map {
         $0 == Preparation.dockerUnit ? Loss.Key(.interrupt, .containers, of: node) : interruption
       }
-    case .repairMesos(.resetAgent): [Loss.Key(.detach, .agent, of: node)]
-    case .restore(let request) where [.stop, .clients, .fenceSource].contains(request.part):
+    case MesosRepair.resetAgent: [Loss.Key(.detach, .agent, of: node)]
+    case let request as RestoreRequest where [.stop, .clients, .fenceSource].contains(request.part):
       [interruption]
-    case .restore(let request) where [.replace, .users].contains(request.part):
+    case let request as RestoreRequest where [.replace, .users].contains(request.part):
       [interruption, Loss.Key(.erase, .data, of: node)]
     default: []
     }

@@ -1,4 +1,3 @@
-import ForgeModel
 import ForgeSupport
 
 /// The decoding and documentation of one key of the cluster file. ``ClusterFile/keys`` is the only

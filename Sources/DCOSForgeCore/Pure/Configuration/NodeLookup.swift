@@ -1,5 +1,4 @@
 package import ForgeModel
-import ForgeSupport
 
 /// A lookup of nodes by the names and addresses that dcosforge, libvirt or DC/OS print.
 package struct NodeLookup: Sendable {

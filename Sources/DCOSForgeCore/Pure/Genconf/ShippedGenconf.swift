@@ -8,29 +8,10 @@ package enum ShippedGenconf {
     package var isExecutable = false
   }
 
-  /// Returns the example files, with the name and addresses of `cluster` or the default cluster.
-  package static func files(for cluster: ClusterSpec? = nil) -> [File] {
-    var config = String(decoding: PackageResources.cluster_yaml, as: UTF8.self)
-    var detect = String(decoding: PackageResources.ip_detect, as: UTF8.self)
-    if let cluster, let first = cluster.nodes(.master).first {
-      let network = cluster.network
-      let resolvers = network.resolvers.isEmpty ? [network.gateway] : network.resolvers
-      for (key, addresses) in [
-        ("master_list", cluster.nodes(.master).map(\.address)), ("resolvers", resolvers),
-      ] {
-        config.replace(/\n(\w+):(?:\n  - \S+)+/) { match in
-          match.1 == key ? "\n\(key):" + addresses.map { "\n  - \($0)" }.joined() : String(match.0)
-        }
-      }
-      config.replace(/\nbootstrap_url: \S+/, with: "\nbootstrap_url: \(cluster.bootstrapURL)")
-      config.replace(/\ncluster_name: \S+/, with: "\ncluster_name: \(cluster.name)")
-      detect.replace(/\npeer=\S+/, with: "\npeer=\(first.address)")
-    }
-    return [
-      File(name: "cluster.yaml", bytes: Array(config.utf8)),
-      File(name: "ip-detect", bytes: Array(detect.utf8), isExecutable: true),
-    ]
-  }
+  package static let files = [
+    File(name: "cluster.yaml", bytes: PackageResources.cluster_yaml),
+    File(name: "ip-detect", bytes: PackageResources.ip_detect, isExecutable: true),
+  ]
 }
 
 /// The files that `init` writes, which refer to the cluster file instead of repeating its values.
@@ -49,7 +30,7 @@ extension ShippedGenconf {
   )
 
   package static var starter: [File] {
-    var files = files()
+    var files = files
     var config = String(decoding: files[0].bytes, as: UTF8.self)
     config.replace(/\sAddresses must agree.*/, with: "\n\(derivedNote).")
     config.replace(

@@ -49,7 +49,7 @@ extension DomainXML {
     if !metadata.userKeys.isEmpty {
       element.add("user-keys", metadata.userKeys.joined(separator: ","))
     }
-    if let key = metadata.nextHostKey { element.add("next-host-key", key) }
+    if let key = metadata.lifecycle.nextHostKey { element.add("next-host-key", key) }
     if metadata.isFromFile { element.add("source", "file") }
     if let id = metadata.clusterID { element.add("cluster-id", id) }
     if metadata.awaitsQuorumVerification { element.add("proved", "no") }
@@ -61,7 +61,7 @@ extension DomainXML {
       element.add("drain-reason", drain.reason)
       if !drain.isFinished { element.add("drain-finished", "no") }
     }
-    if let patch = metadata.patch {
+    if let patch = metadata.lifecycle.patch {
       add(patch.isDone ? "patched" : "patching", words: [patch.digest, "\(patch.time)"])
     }
     if let owners = metadata.lifecycle.volumeOwners {
@@ -114,28 +114,34 @@ extension DomainXML {
       cluster: cluster, node: node, role: role, address: address, generation: generation,
       parts: parts)
     do { metadata.lifecycle = try lifecycle(of: root) } catch { metadata.flaw = error.text }
+    for event in records(of: root, role) { try? metadata.apply(event) }
     metadata.isFromFile = root["source"] == "file"
     metadata.clusterID = root["cluster-id"]
     metadata.agentID = root["agent-id"].flatMap { VMMetadata.isAgentID($0) ? $0 : nil }
     metadata.replacedDisk = root["replaces"]
-    if role.isAgent, let since = root["drained-since"] {
-      metadata.drain = DrainRecord(
-        since: since, reason: root["drain-reason"] ?? "", isFinished: root["drain-finished"] != "no"
-      )
-    }
-    if let words = root.words("patched") ?? root.words("patching"), words.count == 2,
-      let time = Int64(words[1])
-    {
-      metadata.patch = PatchRecord(digest: words[0], time: time, isDone: root["patched"] != nil)
-    }
     let keys = root.first(localName: "authorized-keys")?.text ?? ""
     metadata.keyLabels = keys.split(separator: "\n").map(String.init)
     metadata.revokedKeys = Set(root.words("revoked-keys") ?? [])
     metadata.userKeys = (root["user-keys"] ?? "").split(separator: ",").map(String.init)
       .filter { HostKey.publicKey(inLine: $0) != nil && !$0.contains(where: \.isNewline) }
-    metadata.nextHostKey = root["next-host-key"]
     metadata.access = root.first(localName: "access").flatMap(access(of:))
     return metadata
+  }
+
+  /// Returns the events that restore the records which may go with any other work.
+  private static func records(of root: XMLTree, _ role: NodeRole) -> [VMLifecycle.Event] {
+    var events = root["next-host-key"].map { [VMLifecycle.Event.hostKeyOffered(line: $0)] } ?? []
+    if role.isAgent, let since = root["drained-since"] {
+      let (reason, isFinished) = (root["drain-reason"] ?? "", root["drain-finished"] != "no")
+      events.append(.keptOut(DrainRecord(since: since, reason: reason, isFinished: isFinished)))
+    }
+    if let words = root.words("patched") ?? root.words("patching"), words.count == 2,
+      let time = Int64(words[1])
+    {
+      let patch = PatchRecord(digest: words[0], time: time, isDone: root["patched"] != nil)
+      events.append(.patchBegun(patch))
+    }
+    return events
   }
 
   private static func lifecycle(of root: XMLTree) throws(Flaw) -> VMLifecycle {
@@ -156,7 +162,7 @@ extension DomainXML {
       (.superseded, take("superseded")), (.buildingLayer, try answer("prepares-layer") == true),
       (.firstBoot, try answer("answered") == false), (.installing, take("installation")),
     ]
-    let reimage: VMLifecycle.Reimage? =
+    let systemDiskWipe: VMLifecycle.SystemDiskWipe? =
       switch (take("reimage"), take("recovery")) {
       case (false, false): nil
       case (true, false): .agreed
@@ -178,7 +184,7 @@ extension DomainXML {
     let setup = stages.first(where: \.1)?.0 ?? .installed
     guard
       let lifecycle = VMLifecycle(
-        setup, reimage: reimage, replacement: replacement, disks: disks, marks: marks,
+        setup, systemDiskWipe: systemDiskWipe, replacement: replacement, disks: disks, marks: marks,
         keptSerials: root.words("kept-disks") ?? [], volumeOwners: root.words("volumes-of"),
         awaitedSnapshot: root["awaits-snapshot"])
     else {

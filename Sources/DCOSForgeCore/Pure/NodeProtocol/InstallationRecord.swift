@@ -10,7 +10,7 @@ package struct InstallationRecord: Codable, Hashable, Sendable {
   package var detail: String
   /// The active DC/OS version, which the preflight task does not report.
   package var release: String?
-  /// The active configuration's ID, which only ``NodeTask/readHealth(_:)`` reports.
+  /// The active configuration's ID, which only a ``HealthRequest`` reports.
   package var configuration: String?
 
   package init(state: String, roles: String = "", detail: String = "") {

@@ -14,6 +14,17 @@ package struct NodeReport: Sendable {
   /// The number of JSON lines beyond which output counts as truncated. Large nodes print hundreds.
   static let objectLimit = 20_000
 
+  /// The output limit for reports on one node, which have a few hundred records and excerpts.
+  static let smallLimit = 1 << 20
+  /// The limit for tasks that relay other programs' output, or whose output grows with the cluster.
+  /// A Mesos response has 3 to 5 KiB per agent. Parsing this much takes under 100 MiB of memory.
+  static let largeLimit = 8 << 20
+  /// The limit that allows for a 64 MiB response from Mesos after its quotes are escaped.
+  static let listingLimit = 80 << 20
+
+  /// The task's ``NodeTask/action`` and its node, for errors.
+  private(set) var action = ""
+  private var node = ""
   /// The JSON of the records, by kind.
   private var lines: [String: [Substring]] = [:]
   private var lastKind: String?
@@ -26,8 +37,9 @@ package struct NodeReport: Sendable {
     guard result.succeeded else {
       throw Self.failure(result, of: action, on: node)
     }
-    let report = Self(reading: result.standardOutput)
-    guard report.lastKind == "end" else {
+    self.init(reading: result.standardOutput)
+    (self.action, self.node) = (action, node)
+    guard lastKind == "end" else {
       throw ForgeError(
         .step, "\(action) was interrupted", on: node, observed: Self.tail(result),
         next: [
@@ -35,7 +47,6 @@ package struct NodeReport: Sendable {
         ],
         disposition: .retry)
     }
-    self = report
   }
 
   /// Parses whatever records were printed, even if the script failed partway.
@@ -74,7 +85,7 @@ package struct NodeReport: Sendable {
   }
 
   package func record<Record: Decodable>(
-    _ kind: String, as type: Record.Type = Record.self, of action: String, on node: String = ""
+    _ kind: String, as type: Record.Type = Record.self
   ) throws(ForgeError) -> Record {
     guard let record = records(kind, as: type).last else {
       throw ForgeError(

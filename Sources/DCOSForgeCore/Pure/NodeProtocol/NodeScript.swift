@@ -1,54 +1,29 @@
-import ForgeModel
+import ForgeSupport
 
-/// A script for a node: variable assignments, the prelude (the shell functions that all scripts
-/// share, in `lib/prelude.sh`), and the task's own files.
-package struct NodeScript {
-  enum Value {
-    case text(String)
-    case list([String])
+/// The files in `Scripts`, from which a task's script is put together.
+enum NodeScript {
+  private static let usesPrefix = "# uses: "
+
+  static func file(_ name: String) -> String {
+    guard let text = embeddedScripts[name] else { preconditionFailure("no script \(name)") }
+    return text
   }
 
-  var variables: [(name: String, value: Value)]
-  /// The files from `Scripts` that run after the prelude, in order.
-  var files: [[UInt8]]
-  private var command: String?
-
-  init(_ variables: [(name: String, value: Value)] = [], files: [[UInt8]]) {
-    self.variables = variables
-    self.files = files
+  /// Returns the functions that all scripts share, followed by these files of `Scripts/lib`.
+  static func libraries(_ names: [some StringProtocol]) -> String {
+    (["prelude"] + names.map { String($0) }).map { file($0 + ".sh") + "\n" }.joined()
   }
 
-  /// Creates a script from a command line that is sent unchanged, without the prelude.
-  init(command: String) {
-    self.init(files: [])
-    self.command = command
-  }
-
-  var arguments: [String] {
-    command.map { [$0] }
-      ?? variables.flatMap { _, value in
-        switch value {
-        case .text(let text): [text]
-        case .list(let words): words
-        }
+  /// Returns a task's file after the libraries that its leading `# uses:` lines name, in order.
+  static func body(of task: String) -> String {
+    let text = file(task + ".sh")
+    var (rest, names) = (text[...], [Substring]())
+    while let (line, next) = rest.cut(at: "\n"), line.hasPrefix("#") {
+      if line.hasPrefix(usesPrefix) {
+        names += line.dropFirst(usesPrefix.count).split(separator: " ")
       }
-  }
-
-  var text: String {
-    if let command { return command }
-    var lines = Self.assignments(variables)
-    for file in [PackageResources.prelude_sh] + files {
-      lines.append(String(decoding: file, as: UTF8.self))
+      rest = next
     }
-    return lines.joined(separator: "\n")
-  }
-
-  static func assignments(_ variables: [(name: String, value: Value)]) -> [String] {
-    variables.map { name, value in
-      switch value {
-      case .text(let text): "\(name)=\(text.shellQuoted)"
-      case .list(let words): "\(name)=(\(words.map(\.shellQuoted).joined(separator: " ")))"
-      }
-    }
+    return libraries(names) + text
   }
 }

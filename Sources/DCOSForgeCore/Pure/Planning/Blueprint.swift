@@ -299,9 +299,9 @@ package enum MachineTransition: Hashable, Sendable {
       self = .replace(record)
     case .ours(let record, let metadata)
     where metadata.awaitsNewSystemDisk
-      || metadata.isReimaging && record.disposableDiskReason != nil:
+      || metadata.isWipingSystemDisk && record.disposableDiskReason != nil:
       let needsKeys = record.disposableDiskReason == nil || metadata.generation != wanted.generation
-      let changes = metadata.changes(preventingReimageTo: wanted).filter {
+      let changes = metadata.changes(preventingSystemDiskWipeTo: wanted).filter {
         needsKeys || $0.need != .keys
       }
       self = changes.isEmpty ? .remake(record, "reimage was interrupted") : .changed(changes)
@@ -336,7 +336,7 @@ package enum MachineTransition: Hashable, Sendable {
   /// leave data disks without a domain, which are assumed to contain data.
   package var keepsDomainDefined: Bool {
     guard case .remake(let record, _) = self, let metadata = record.metadata else { return false }
-    return metadata.isReimaging || !metadata.dataDisks.isEmpty
+    return metadata.isWipingSystemDisk || !metadata.dataDisks.isEmpty
   }
 
   package var appliedChanges: [MachineChange] {
@@ -355,7 +355,7 @@ extension DomainRecord {
   package var disposableDiskReason: String? {
     guard let metadata else { return nil }
     if metadata.isLayerBuilder { return "prepared layer build was not finished" }
-    if metadata.lifecycle.reimage == .erasing { return "reimage was interrupted" }
+    if metadata.lifecycle.systemDiskWipe == .erasing { return "reimage was interrupted" }
     let wasFirstBootInterrupted =
       !metadata.hasCompletedFirstBoot && (state == .shutoff || state == .crashed)
     return wasFirstBootInterrupted ? "first boot was interrupted" : nil

@@ -13,7 +13,7 @@ package enum Commit: Hashable, Sendable {
 /// The decision to give nodes new VMs, the only way to get clean ones: DC/OS has no uninstaller.
 /// Once a node's VM is powered off, the wipe is recorded in its metadata and the generation is
 /// incremented. From then on the wipe has taken hold of the node: any later run goes on replacing
-/// it, and keeps its disks. `wipe --keep-data-disks` does not use this; see `ReimageStep`.
+/// it, and keeps its disks. `wipe --keep-data-disks` does not use this; see `WipeSystemDiskStep`.
 package struct WipeCommit: Hashable, Sendable {
   /// The highest generation among each node's VM and kept disks. A wipe continues from there, so
   /// that it never reuses existing disks.
@@ -38,7 +38,7 @@ package struct WipeCommit: Hashable, Sendable {
       let storage = inventory.storage(of: master)
       let isLost = storage.domain != .on && storage.hasLostMasterData
       return switch (inventory.transition(master), observed.nodes[master.name]) {
-      case _ where storage.keepsMasterData && storage.metadata?.isReimaging == true: false
+      case _ where storage.keepsMasterData && storage.metadata?.isWipingSystemDisk == true: false
       case (.create, _):
         (isLost || !inventory.hasObjects)
           && !found.contains { $0 == master.name && $1 > inventory.blueprint.generation(master) }

@@ -169,7 +169,7 @@ struct ConvergencePlanner {
 
   /// Returns the steps by phase. The phases overlap as far as `StepCatalog`'s dependencies allow.
   private func steps() -> [PlannedStep] {
-    let reimages = ReimagePlanner(request: request, assessor: step.assessor, step: step)
+    let diskWipes = SystemDiskWipePlanner(request: request, assessor: step.assessor, step: step)
     // 1. Create the network and the storage pool, upload the base image, and record who has access.
     var steps =
       hosts.sharedSteps(nodeStates) + hosts.migrationSteps(nodeStates) + access.recordSteps
@@ -183,7 +183,7 @@ struct ConvergencePlanner {
     steps += installation.installSteps + upgrades.steps + installation.scriptSteps
     // 4. Recover from the loss of a majority of masters, and replace the system disks of agents
     //    that keep their data disks.
-    steps += recovery.steps(nodeStates) + nodeStates.flatMap(reimages.steps)
+    steps += recovery.steps(nodeStates) + nodeStates.flatMap(diskWipes.steps)
     // 5. Apply new attributes and VM sizes, and retire the agents that left the cluster file.
     steps += attributes(nodeStates).steps + restarts.rejoinSteps(nodeStates)
     steps += SitePlanner(nodeStates: nodeStates, step: step).steps
@@ -210,10 +210,10 @@ struct ConvergencePlanner {
 
   private func unnamedNodeRefusals(_ steps: [PlannedStep]) -> [ForgeError] {
     guard request.command == .wipe else { return [] }
-    let named = Set(request.wiping + request.reimaging)
+    let named = Set(request.wiping + request.keepingDataDisks)
     return steps.compactMap { step in
       guard let node = step.id.node, !named.contains(node),
-        [.remove, .reimage, .machine].contains(step.id.kind),
+        [.remove, .systemDiskWipe, .machine].contains(step.id.kind),
         step.id.kind != .machine || step.losses.contains(where: \.losesData),
         // A wipe that names one lost master asks for a rebuild, which may recreate the others too.
         recovery.rebuild == nil || spec.node(node)?.role != .master || step.id.kind == .remove

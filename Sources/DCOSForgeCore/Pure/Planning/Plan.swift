@@ -70,7 +70,7 @@ package struct Plan: Hashable, Sendable {
   /// The agents whose tasks the plan ends, and what becomes of their apps.
   package var departures: [NodeName: Departure] = [:]
   package var apps: [AppOutlook] = []
-  package var drainRecords: [NodeName: DrainRecord] = [:]
+  package var drainedAgents: [NodeName: VMMetadata] = [:]
   package var commit: Commit?
   package var replacedDisks: [NodeName: String] = [:]
   /// The generation to which `wipe --undo` sets each node back once the steps have succeeded.

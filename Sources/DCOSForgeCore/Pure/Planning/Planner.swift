@@ -74,7 +74,7 @@ package struct Planner: Sendable {
     if let wipe { plan.commit = .wipe(wipe) }
     for nodeState in nodeStates {
       plan.replacedDisks[nodeState.node.name] = nodeState.replacedDisk(inventory)
-      plan.drainRecords[nodeState.node.name] = nodeState.drain
+      plan.drainedAgents[nodeState.node.name] = nodeState.drained
     }
     plan.needsConfirmation = blueprint.request.needsConfirmation(plan.losses)
     if let refusal = Guards(inventory: inventory, observed: beforeCommit, plan: plan).refusal {
@@ -96,7 +96,7 @@ package struct Planner: Sendable {
     )
     let erasure = DestroyPlanner(inventory: inventory, assessor: step.assessor, step: step)
     return switch blueprint.request.action {
-    case .up, .wipe, .reimage, .repair(.machines):
+    case .up, .wipe, .systemDiskWipe, .repair(.machines):
       ConvergencePlanner(inventory, observed, nodeStates, recovery, settings, access, step).plan()
     case .revoke: access.revocationPlan()
     case .followBoots(let nodes, _): access.plan(afterBooting: nodes)

@@ -6,7 +6,7 @@ package struct Request: Hashable, Sendable {
     case up(RunExtent = .cluster(until: .health))
     case wipe([NodeName], RunExtent)
     /// `wipe --keep-data-disks`, which replaces only the system disks.
-    case reimage([NodeName])
+    case systemDiskWipe([NodeName])
     /// The first part of `wipe --undo`, which removes the VMs and blank disks of a wipe.
     case undoWipe([NodeName])
     case power(PowerAction, [NodeName])
@@ -87,7 +87,7 @@ package struct Request: Hashable, Sendable {
     switch action {
     case .up, .revoke: .up
     case .followBoots(_, let command): command
-    case .wipe, .reimage, .undoWipe: .wipe
+    case .wipe, .systemDiskWipe, .undoWipe: .wipe
     case .power(.stop, _): .stop
     case .power(.start, _), .repair(.start): .start
     case .power(.restart, _): .restart
@@ -122,7 +122,7 @@ package struct Request: Hashable, Sendable {
   /// Whether the run creates the cluster file's missing nodes, and applies its resolvers.
   var converges: Bool {
     switch action {
-    case .up, .wipe, .reimage, .repair(.machines): true
+    case .up, .wipe, .systemDiskWipe, .repair(.machines): true
     default: false
     }
   }
@@ -140,12 +140,14 @@ package struct Request: Hashable, Sendable {
   package var extent: RunExtent {
     switch action {
     case .up(let extent), .wipe(_, let extent): extent
-    case .reimage(let agents): .nodes(agents, until: .health)
+    case .systemDiskWipe(let agents): .nodes(agents, until: .health)
     default: .cluster(until: .health)
     }
   }
 
-  package var reimaging: [NodeName] { if case .reimage(let agents) = action { agents } else { [] } }
+  package var keepingDataDisks: [NodeName] {
+    if case .systemDiskWipe(let agents) = action { agents } else { [] }
+  }
 
   package var undoing: [NodeName] { if case .undoWipe(let nodes) = action { nodes } else { [] } }
 
@@ -164,18 +166,20 @@ package struct Request: Hashable, Sendable {
   /// planned when the one before has succeeded.
   package func parts(of plan: Plan, vms: [VMMetadata]) -> [Request] {
     switch action {
-    case .reimage(let agents):
+    case .systemDiskWipe(let agents):
       // An agent that an earlier run left unfinished goes first, so that only one is ever down.
-      let begun = Set(vms.filter(\.isReimaging).map(\.node))
+      let begun = Set(vms.filter(\.isWipingSystemDisk).map(\.node))
       return (agents.filter(begun.contains) + agents.filter { !begun.contains($0) }).map {
-        with(action: .reimage([$0]))
+        with(action: .systemDiskWipe([$0]))
       }
     case .undoWipe(let nodes):
       let returning = Set(plan.steps.compactMap(\.id.node)).union(plan.restoredGenerations.keys)
       let start = Action.up(.machines(of: nodes.filter(returning.contains)))
-      // Canceling a wipe may uncover a reimage, which has to be undone too.
-      let uncovered = vms.filter { $0.isReimageUndoable && $0.isPendingReplacement }.map(\.node)
-        .filter(returning.contains)
+      // Canceling a wipe may uncover a system disk wipe, which has to be undone too.
+      let uncovered = vms.filter { $0.isSystemDiskWipeUndoable && $0.isPendingReplacement }.map(
+        \.node
+      )
+      .filter(returning.contains)
       return [self] + (uncovered.isEmpty ? [] : [with(action: .undoWipe(uncovered))])
         + [Request(start, usesPreparedLayer: false)]
     default: return [self]
@@ -191,7 +195,9 @@ package struct Request: Hashable, Sendable {
   /// still gets a question.
   func needsConfirmation(_ losses: [Loss]) -> Bool {
     switch action {
-    case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _), .rotateKeys: true
+    case .wipe, .systemDiskWipe, .restore, .deleteDisks, .destroy, .snapshot(.create, _),
+      .rotateKeys:
+      true
     case .power, .drain, .undoDrain, .repair(.start): !losses.isEmpty
     case .up, .revoke, .followBoots, .repair, .undoWipe: losses.contains(where: \.needsConsent)
     // `snapshot delete` needs no confirmation for the snapshot itself, which the operator named.

@@ -1,11 +1,8 @@
-import ForgeDCOS
 package import ForgeEngine
 package import ForgeEvents
 package import ForgeModel
-import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
-import ForgeState
 import ForgeSupport
 package import ForgeWorkflows
 package import ForgeWorld
@@ -46,7 +43,7 @@ package struct Rehearsal: Sendable {
       spec.dcos.version = DCOSVersion(now.major, now.minor, now.patch + 1)
     case .upgrade(isRelease: false): genconf = changedGenconf
     case .resize: spec.nodes = spec.nodes.map(Self.resized)
-    case .reimage(let names):
+    case .systemDiskWipe(let names):
       let names = Set(names)
       spec.nodes = spec.nodes.map { names.contains($0.name) ? Self.resized($0) : $0 }
     case .attributes:

@@ -1,6 +1,5 @@
 import ForgeDCOS
 import ForgeEngine
-import ForgeEvents
 import ForgeModel
 import ForgePlanning
 import ForgePorts
@@ -118,7 +117,7 @@ struct SimulationDriver {
     case .repair: repair(interruptedBy: simulationRun.scenario.interruption)
     case .destroy: destroy(simulationRun.scenario.interruption)
     case .wipe(let names, let rejoins): wipe(names, rejoins: rejoins)
-    case .reimage(let names): reimage(names)
+    case .systemDiskWipe(let names): systemDiskWipe(names)
     }
   }
 
@@ -281,7 +280,7 @@ struct SimulationDriver {
     if !rejoins.isEmpty { noteHealth() }
   }
 
-  private mutating func reimage(_ names: [NodeName]) {
+  private mutating func systemDiskWipe(_ names: [NodeName]) {
     up()
     guard isUp else { return }
     simulationRun.timeToHealthy = nil
@@ -289,8 +288,8 @@ struct SimulationDriver {
     let delegate = delegate
     let scenario = simulationRun.scenario
     let command = "wipe \(names.map(\.description).joined(separator: " ")) --keep-data-disks"
-    run(command, .reimage(Set(names)), scenario.interruption) { context in
-      try await Workflow(Request(.reimage(names)), wanted, context: context)
+    run(command, .systemDiskWipe(Set(names)), scenario.interruption) { context in
+      try await Workflow(Request(.systemDiskWipe(names)), wanted, context: context)
         .run(delegate: delegate)
     }
     if scenario.faults.faults.isEmpty, scenario.interruption == nil { expectLastCommandSucceeded() }

@@ -158,7 +158,7 @@ package struct SimulatedWorld: Sendable {
   var machines: [String: SimulatedNode] = [:]
   private var disksByName: [NodeName: String] = [:]
   private var disksByAddress: [IPv4Address: String] = [:]
-  private var agenda = Heap<Alarm>()
+  var agenda = Heap<Alarm>()
   private var alarmCount = 0
   var draw: SeededGenerator
   var digest = TraceDigest()
@@ -253,21 +253,6 @@ package struct SimulatedWorld: Sendable {
     machines[disk]?.exists = false
     if disksByName[node.name] == disk { disksByName[node.name] = nil }
     if let address = node.address, disksByAddress[address] == disk { disksByAddress[address] = nil }
-  }
-
-  /// Moves a running node and its scheduled events to another disk, as a migration does.
-  mutating func moveMachine(from old: String, to new: String) {
-    guard var node = machines.removeValue(forKey: old) else { return }
-    node.disk = new
-    add(node)
-    startingDisks.insert(new)
-    ensemble.admitted = ensemble.admitted.mapValues { ($0.disk == old ? new : $0.disk, $0.number) }
-    agenda = Heap(
-      agenda.unordered.map { alarm in
-        var alarm = alarm
-        if alarm.disk == old { alarm.disk = new }
-        return alarm
-      })
   }
 
   // MARK: events and scheduling

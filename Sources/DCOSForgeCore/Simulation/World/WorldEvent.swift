@@ -5,11 +5,11 @@ package import ForgePorts
 import ForgeSupport
 
 /// A change in the simulated world, or an interaction with it.
-package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
+package struct WorldEvent: Equatable, Sendable, CustomStringConvertible {
   package var moment: Moment
   package var kind: Kind
 
-  package enum Kind: Hashable, Sendable {
+  package enum Kind: Equatable, Sendable {
     /// The start of a run. Runs are numbered from 1.
     case runStarted(Int)
     case runKilled(Int)
@@ -26,8 +26,8 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
     case connected(NodeName)
     case dropped(NodeName)
     case uploaded(NodeName, path: String)
-    case taskStarted(NodeName, NodeTask)
-    case taskFinished(NodeName, TaskKind, CommandResult.Status)
+    case taskStarted(NodeName, any NodeTask)
+    case taskFinished(NodeName, task: String, CommandResult.Status)
     /// A change that a script made on the node, and what it changed.
     case changed(NodeName, String)
     /// The stop of DC/OS for an upgrade.
@@ -48,6 +48,8 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension WorldEvent.Kind {
+  package static func == (first: Self, second: Self) -> Bool { first.line == second.line }
+
   /// A line that is identical in every process, so that it can be part of the trace's digest.
   var line: String {
     switch self {
@@ -62,9 +64,8 @@ extension WorldEvent.Kind {
     case .connected(let node): "\(node) connected"
     case .dropped(let node): "\(node) connection lost"
     case .uploaded(let node, let path): "\(node) gets \(path)"
-    case .taskStarted(let node, let task): "\(node) begins \(task.kind.rawValue)"
-    case .taskFinished(let node, let kind, let status):
-      "\(node) ends \(kind.rawValue) \(status.line)"
+    case .taskStarted(let node, let task): "\(node) begins \(type(of: task).name)"
+    case .taskFinished(let node, let task, let status): "\(node) ends \(task) \(status.line)"
     case .changed(let node, let what): "\(node) changes \(what)"
     case .upgrade(let node): "\(node) DC/OS is upgraded"
     case .dcos(let node, let state): "\(node) DC/OS \(state.line)"

@@ -15,9 +15,8 @@ import Testing
     at address: IPv4Address, master: HTTPResult? = nil, slaves: HTTPResult
   ) throws -> AgentsReport {
     let lines = AgentsReport.text(master: master ?? HTTPResult(url: slaves.url), slaves: slaves)
-    return try AgentsReport(
-      CommandResult(status: .exited(0), standardOutput: lines), at: address,
-      on: Samples.name("lxzk01"))
+    return try AgentsRequest(at: address).report(
+      of: CommandResult(status: .exited(0), standardOutput: lines), on: Samples.name("lxzk01"))
   }
 
   private func answer(from address: IPv4Address, _ text: String = SampleOutput.slaves)

@@ -51,7 +51,8 @@ import Testing
       result([
         "summary": summary, "master": HTTPResult(url: summary.url, text: master),
         "hosts": hosts ?? HTTPResult(url: url, text: Self.hosts),
-      ]), on: node, of: spec)
+      ]), on: node
+    ).addingMasters(of: spec)
   }
 
   private func services(_ text: String, agents: String = agent) throws -> ServicesReport {
@@ -74,11 +75,11 @@ import Testing
       "lxzk03  master.mesos.  10.1.1.51  13c1ba1f                                 "
         + "master (leader)  None    None",
     ]
-    #expect(NodeListingText(spec, listing).lines == lines)
+    #expect(NodeListingResult(spec, listing).lines == lines)
     #expect(
-      NodeListingText(spec, listing).notes == [
-        "in the cluster file, but not active in Mesos: lxb002 (10.1.1.14), lxb003 (10.1.1.15); "
-          + "run `dcosforge status` for details"
+      NodeListingResult(spec, listing).notes == [
+        "note: in the cluster file, but not active in Mesos: lxb002 (10.1.1.14), "
+          + "lxb003 (10.1.1.15); run `dcosforge status` for details"
       ])
     let record = NodeListingRecord(spec, listing)
     #expect(record.schema == 1 && record.leader == leader)
@@ -97,7 +98,7 @@ import Testing
           + #"{"id":"S3","hostname":"10.1.1.14","pid":"slave(1)@10.1.1.14:5051","active":true}"#),
       master: #"{"get_master":{"master_info":{"id":"M",\#(place)}}}"#)
     #expect(listing.members.map(\.ip).prefix(3) == ["10.1.1.14", "10.1.1.14", "10.1.1.100"])
-    #expect(NodeListingText(spec, listing).lines[3].hasPrefix("-       10.1.1.100 "))
+    #expect(NodeListingResult(spec, listing).lines[3].hasPrefix("-       10.1.1.100 "))
     #expect(listing.members[2].kind == .publicAgent && listing.members[2].region == "eu")
     #expect(listing.members.last?.kind == .leader && listing.members.last?.zone == "eu-1")
     #expect(listing.missingAgents(of: spec).map(\.name.description) == ["lxb001", "lxb003"])
@@ -119,9 +120,9 @@ import Testing
       let listing = try nodes(summary(agents: ""), master: "busy", hosts: hosts)
       #expect(listing.members.map(\.hostname) == ["lxzk01", "lxzk02", "lxzk03"])
       #expect(listing.members.last?.kind == .leader && listing.members.last?.id == nil)
-      let notes = NodeListingText(spec, listing).notes
-      #expect(notes.count == 3 && notes[0] == "no agent has registered yet", "\(notes)")
-      #expect(notes[2].hasPrefix("Mesos-DNS returned no masters ("))
+      let notes = NodeListingResult(spec, listing).notes
+      #expect(notes.count == 3 && notes[0] == "note: no agent has registered yet", "\(notes)")
+      #expect(notes[2].hasPrefix("note: Mesos-DNS returned no masters ("))
     }
   }
 
@@ -163,7 +164,7 @@ import Testing
     let whole = result(["summary": summary(), "master": summary()]).standardOutput
     for count in stride(from: 0, to: whole.utf8.count - 1, by: 37) {
       let torn = String(decoding: whole.utf8.prefix(count), as: UTF8.self)
-      expectError(.step, "listing the services was interrupted") {
+      expectError(.step, "querying Mesos was interrupted") {
         try ServicesReport(
           CommandResult(status: .exited(0), standardOutput: torn), on: node)
       }
@@ -173,7 +174,7 @@ import Testing
   @Test func mesosFrameworksAreListedAsTableAndJSON() throws {
     let listing = try services(Self.services)
     #expect(
-      ServiceListingText(listing).lines == [
+      ServiceListingResult(Samples.spec, listing).serviceLines == [
         "NAME      HOST       ACTIVE  TASKS  CPU   MEM  DISK  ID",
         "Kafka                False       0  0.0   0.0   0.0  \(Self.id)-0000",
         "marathon  10.1.1.50  True        3  0.3  64.0   0.0  \(Self.id)-0001",
@@ -181,7 +182,7 @@ import Testing
     let json = try ServiceListingRecord(spec, listing).prettyJSON()
     #expect(json.contains(#""schema" : 1"#) && json.contains(#""tasks" : 3"#))
     #expect(
-      ServiceListingText(try services("")).lines
+      ServiceListingResult(Samples.spec, try services("")).serviceLines
         == ["No services are registered with the Mesos master at 10.1.1.51."])
   }
 
@@ -207,7 +208,7 @@ import Testing
     let listing = try services(
       #"{"id":"a","name":"\u001b[31mred\nroot\u202e","hostname":"h\th","active":true,"#
         + #""TASK_RUNNING":9223372036854775807,"TASK_STAGING":5,"used_resources":{"cpus":1e300}}"#)
-    let lines = ServiceListingText(listing).lines
+    let lines = ServiceListingResult(Samples.spec, listing).serviceLines
     #expect(lines.count == 2)
     #expect(lines[1].hasPrefix("red\u{FFFD}root\u{FFFD}  h h"), "\(lines[1])")
     #expect(lines[1].split(separator: " ").suffix(5) == ["?", "?", "0.0", "0.0", "a"])

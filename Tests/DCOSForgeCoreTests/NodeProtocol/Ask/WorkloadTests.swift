@@ -79,7 +79,7 @@ import Testing
   }
 
   @Test func exportSummaryListsWorkloadsThatUseDefunctVendorHosts() {
-    let lines = ExportText(sample, directory: "out").lines
+    let lines = ExportResult(Samples.spec, sample, directory: "out").lines
     #expect(lines[0] == "Exported 2 apps, 1 pod, 2 groups, 2 jobs to out.")
     let rows: [String] = [
       "KIND  ID          HOST                      STATUS",

@@ -27,8 +27,8 @@ import Testing
 
   @Test func factsFromANodeAreRejectedIfRequiredLinesAreMissing() throws {
     let clock = ClockRecord(isSynchronised: false, errorMilliseconds: nil, source: "nothing")
-    let result = CommandResult(status: .exited(0), standardOutput: ClockRecord.text(clock))
-    expectError(.step, "reading the node's facts returned no valid node record") {
+    let result = CommandResult(status: .exited(0), standardOutput: clock.output)
+    expectError(.step, "returned no valid node record") {
       try FactsReport(result, on: node)
     }
     #expect(try ClockRecord(result, on: node) == clock)

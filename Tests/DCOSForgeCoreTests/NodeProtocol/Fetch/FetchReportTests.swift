@@ -25,9 +25,8 @@ import Testing
     _ files: [FetchReport.Record] = files, embeddedURL: String = "\(url)/bootstrap/\(id).bootstrap"
   ) throws -> FetchReport {
     let text = FetchReport.text(files, .init(text: embeddedURL))
-    return try FetchReport(
-      CommandResult(status: .exited(0), standardOutput: text), url: Self.url,
-      on: Samples.name("lxzk01"))
+    return try FetchRequest(url: Self.url).report(
+      of: CommandResult(status: .exited(0), standardOutput: text), on: Samples.name("lxzk01"))
   }
 
   private func fault(_ index: Int, _ change: (inout FetchReport.Record) -> Void) throws

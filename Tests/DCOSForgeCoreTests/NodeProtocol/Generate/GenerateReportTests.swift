@@ -117,7 +117,7 @@ import Testing
       let error = try #require(throws: ForgeError.self) { try read(state) }
       #expect(error.disposition == .retry)
     }
-    expectError(.step, "generating DC/OS returned no valid generation record") {
+    expectError(.step, "returned no valid generation record") {
       try GenerateReport(
         CommandResult(status: .exited(0), standardOutput: NodeReport.end),
         on: Samples.name("lxcm02"))

@@ -9,9 +9,8 @@ import Testing
   private let node = Samples.name("lxzk01")
 
   private func read(_ record: InstallReport.Record) throws -> InstallReport {
-    try InstallReport(
-      CommandResult(status: .exited(0), standardOutput: InstallReport.text(record)),
-      for: Samples.installation(), on: node)
+    try InstallRequest(Samples.installation()).report(
+      of: CommandResult(status: .exited(0), standardOutput: InstallReport.text(record)), on: node)
   }
 
   @Test func installationCountsAsAChangeOnlyIfDCOSWasNewlyInstalled() throws {
@@ -25,9 +24,8 @@ import Testing
     let text = InstallReport.text(
       .init(state: "installed", status: 0, roles: "master"), installer: installer)
     let error = try #require(throws: ForgeError.self) {
-      try InstallReport(
-        CommandResult(status: .exited(0), standardOutput: text),
-        for: Samples.installation(), on: node)
+      try InstallRequest(Samples.installation()).report(
+        of: CommandResult(status: .exited(0), standardOutput: text), on: node)
     }
     #expect(error.summary.contains("checksum mismatch"))
   }

@@ -39,7 +39,8 @@ import Testing
     let text = OperatorCall.text(HTTPResult(http: code, url: "u", text: body))
     let result = CommandResult(status: .exited(0), standardOutput: text)
     do throws(ForgeError) {
-      try OperatorCall.drain(agent: "a").check(result, on: Samples.name("lxzk01"))
+      _ = try OperatorCallRequest(.drain(agent: "a"), at: Samples.address("10.1.1.49"))
+        .report(of: result, on: Samples.name("lxzk01"))
       #expect(disposition == nil)
     } catch {
       #expect(error.disposition == disposition && error.observed.hasSuffix(body))
@@ -57,8 +58,8 @@ import Testing
       let bench = try Bench.installed(spec)
       let calls = Locked<[String]>([])
       bench.cluster.observe { event, _ in
-        if case .taskStarted(_, .callMesos(let made, _)) = event.kind {
-          calls.withLock { $0.append(String("\(made)".prefix { $0 != "(" })) }
+        if case .taskStarted(_, let made as OperatorCallRequest) = event.kind {
+          calls.withLock { $0.append(String("\(made.call)".prefix { $0 != "(" })) }
         }
         return nil
       }

@@ -26,7 +26,7 @@ import Testing
     _ version: String, _ state: String, master: HTTPResult = HTTPResult(url: url)
   ) throws -> AgentsReport {
     let output = AgentsReport.text(master: master, slaves: try answer(version, "slaves-\(state)"))
-    return try AgentsReport(result(output), at: node.address, on: node.name)
+    return try AgentsRequest(at: node.address).report(of: result(output), on: node.name)
   }
 
   @Test(arguments: versions) func masterIsLeadingOnlyIfElectedAndItsRegistryIsRecovered(

@@ -26,7 +26,7 @@ import Testing
   private func read(
     _ result: CommandResult, _ installation: Installation = Samples.installation()
   ) throws -> PreflightReport {
-    try PreflightReport(result, for: installation, on: Samples.name("lxzk01"))
+    try PreflightRequest(installation).report(of: result, on: Samples.name("lxzk01"))
   }
 
   private func failures(

@@ -16,8 +16,8 @@ import Testing
       directory: "/root/dcos", image: "nginx:1.25", archive: archive,
       address: Samples.address("10.1.1.8"), port: 8080)
     let text = ServeReport.text(.init(state: state, detail: detail, digests: sum))
-    return try ServeReport(
-      CommandResult(status: .exited(0), standardOutput: text), serving, on: node)
+    return try ServeRequest(serving).report(
+      of: CommandResult(status: .exited(0), standardOutput: text), on: node)
   }
 
   @Test func servingTheInstallerCountsAsAChangeOnlyIfTheNginxContainerWasStarted() throws {

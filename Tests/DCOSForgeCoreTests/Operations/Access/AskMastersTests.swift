@@ -38,7 +38,7 @@ import Testing
     let nodes = try ask { try await $0.nodes() }.answer
     #expect(nodes.members.count { $0.kind == .agent } == 3)
     #expect(nodes.members.count { $0.kind == .leader && $0.id != nil } == 1)
-    #expect(NodeListingText(Samples.spec, nodes).notes.isEmpty)
+    #expect(NodeListingResult(Samples.spec, nodes).notes.isEmpty)
     #expect(
       try ask { try await $0.services() }.answer.services.map(\.name) == ["marathon", "metronome"])
     let marathon = try ask { try await $0.marathon() }.answer

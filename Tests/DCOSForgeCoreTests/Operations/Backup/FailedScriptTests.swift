@@ -39,16 +39,16 @@ import Testing
     }
 
     func run(
-      _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
+      _ task: any NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
     ) async throws(ForgeError) -> CommandResult {
-      if task.kind == .readQuorum || task.kind == .readHealth {
+      if task is QuorumRequest || task is HealthRequest {
         return CommandResult(status: .exited(69), standardError: cause)
       }
       return try await base.run(task, timeout: timeout, output: output)
     }
 
     func stream(
-      _ task: NodeTask, input: CommandInput?, timeout: Duration,
+      _ task: any NodeTask, input: CommandInput?, timeout: Duration,
       output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
     ) async throws(ForgeError) -> CommandResult.Status {
       try await base.stream(task, input: input, timeout: timeout, output: output)

@@ -90,7 +90,7 @@ import Testing
   }
 
   enum Work: CaseIterable {
-    case stop, drain, resize, wipe, reimage, retire, attributes, docker, upgrade
+    case stop, drain, resize, wipe, systemDiskWipe, retire, attributes, docker, upgrade
   }
 
   @Test(arguments: Work.allCases) func everyCommandThatEndsTasksMovesTheReplicasFirst(work: Work)
@@ -105,7 +105,7 @@ import Testing
     case .drain: request = Request(.drain(agent, reason: nil))
     case .resize: bench.spec.nodes[6].size.memory = .gibibytes(9)
     case .wipe: request = Request(.wipe(agent, .cluster(until: .health)))
-    case .reimage: request = Request(.reimage(agent))
+    case .systemDiskWipe: request = Request(.systemDiskWipe(agent))
     case .retire: bench.spec.nodes.removeLast()
     case .attributes:
       bench.spec.nodes[6].attributes = ["rack:a"]
@@ -157,7 +157,7 @@ import Testing
     try bench.deploy("short", on: [0]) {
       ($0.instances, $0.isOnePerAgent, $0.agents) = (2, true, [Samples.spec.nodes[4].address])
     }
-    let text = PlanText(bench.spec, try bench.plan(restart(bench))).lines.joined(separator: "\n")
+    let text = PlanResult(bench.spec, try bench.plan(restart(bench))).lines.joined(separator: "\n")
     for line in [
       "/db will be down until lxb003 is back: its volumes cannot move",
       "/cron will be down until Marathon starts its only replica again",
@@ -333,7 +333,7 @@ import Testing
     #expect(try bench.run(restart(bench)).status == .success)
     #expect(
       !bench.cluster.state.trace.contains {
-        if case .taskStarted(_, .callMesos) = $0.kind { true } else { false }
+        if case .taskStarted(_, is OperatorCallRequest) = $0.kind { true } else { false }
       })
   }
 

@@ -204,7 +204,10 @@ import Testing
     try bench.run(Request(.drain([agent], reason: "bad disk"))).check()
     if isKilled {
       // What a kill right after the agent's revert leaves: only the pool's copy has the drain.
-      bench.changeDomain("\(agent)") { $0.metadata?.drain = nil }
+      bench.changeDomain("\(agent)") {
+        $0.metadata?.record(.takenBack)
+        $0.metadata?.record(.reactivated)
+      }
     }
     try snapshots { try await $0.restore("one", delegate: UnattendedDelegate()) }
     #expect(try bench.metadata("\(agent)").drain?.reason == "bad disk")

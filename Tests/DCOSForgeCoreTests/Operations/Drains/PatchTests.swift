@@ -31,7 +31,9 @@ import Testing
     let log = Locked<[String]>([])
     bench.cluster.observe { event, world in
       if case .booting(let node) = event.kind { log.withLock { $0.append("\(node) boot") } }
-      guard case .taskStarted(let node, .runCommand(let command)) = event.kind else { return nil }
+      guard case .taskStarted(let node, let command as OperatorCommandLine) = event.kind else {
+        return nil
+      }
       log.withLock { $0.append("\(node) \(command.line)") }
       let isBusy = world.marathon.replicated["web"]?.replicas.contains {
         world.runs($0) && world.name(at: $0.address) == node
@@ -81,8 +83,8 @@ import Testing
   @Test func recordOfAnAbandonedRunExpires() throws {
     let metadata = { (time: Int64) in
       var metadata = try bench.metadata("lxb001")
-      metadata.patch = Patch(run: "true").record(at: time)
-      metadata.patch?.isDone = true
+      metadata.record(.patchBegun(Samples.must(Patch(run: "true").record(at: time))))
+      metadata.record(.patched)
       return metadata
     }
     #expect(try Patch(run: "true").isDone(on: metadata(0), at: 23 * 3600))

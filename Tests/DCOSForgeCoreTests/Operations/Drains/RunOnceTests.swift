@@ -27,7 +27,7 @@ import Testing
 
   private var node: SimulatedNode { get throws { try bench.node("\(agent)") } }
 
-  /// Returns a copy of the cluster for each of the next `count` exchanges with the agent, in which
+  /// Returns a copy of the cluster for each exchange that runs a program on the agent, in which
   /// that exchange loses its connection.
   private func benches(dropping count: (Bench) throws -> Void) throws -> [Bench] {
     let (world, first) = (bench.cluster.state, try node.commandCount + 1)
@@ -35,7 +35,9 @@ import Testing
     let exchanges = bench.cluster.state.trace.dropFirst(world.trace.count).compactMap {
       if case .taskStarted(agent, let task) = $0.kind { task.kind } else { nil }
     }
-    return exchanges.indices.filter { [.runCommand, .runScript].contains(exchanges[$0]) }.map {
+    return exchanges.indices.filter {
+      [OperatorCommandLine.name, OperatorScript.name].contains(exchanges[$0])
+    }.map {
       let faults: FaultPlan = [.connectionDropped(agent, atCommand: first + $0)]
       var copy = Bench(
         SimulatedCluster(beginningWith: world, seed: 1, faults: faults), spec: bench.spec)
@@ -113,7 +115,7 @@ import Testing
   }
 
   @Test func commandThatACrashCutsOffFailsAndIsNotRepeated() throws {
-    bench.cluster.plant(.reboot(agent, during: .runCommand))
+    bench.cluster.plant(.reboot(agent, during: OperatorCommandLine.name))
     #expect(try bench.run(patch("update")).firstFailure?.summary.contains("cut off") == true)
     #expect(try node.startedPrograms == ["update"])
   }
@@ -125,6 +127,22 @@ import Testing
     bench.spec.limits.scripts = .seconds(3600)
     try bench.run(patch("sleep 3000")).check()
     #expect(try node.startedPrograms.count == 1 && node.cutOffPrograms == [])
+  }
+
+  @Test mutating func lostConnectionDoesNotReopenAnAgentUnderItsCommand() throws {
+    try hang()
+    var drop = 0
+    while true {
+      drop += 1
+      let faults: FaultPlan = [.connectionDropped(agent, atCommand: drop)]
+      let copy = Bench(
+        SimulatedCluster(beginningWith: bench.cluster.state, seed: 1, faults: faults),
+        spec: bench.spec)
+      _ = try? copy.up()
+      #expect(copy.closedAgents == [agent], "\(faults)")
+      guard copy.cluster.state.faults == [] else { break }
+    }
+    #expect(drop > 2)
   }
 
   @Test mutating func upAndRepairLeaveAnAgentClosedUnderItsCommand() throws {

@@ -8,6 +8,7 @@ import Testing
 @testable import ForgeClusterAccess
 @testable import ForgeConfiguration
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -15,7 +16,6 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts

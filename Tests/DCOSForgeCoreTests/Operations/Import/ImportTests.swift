@@ -8,6 +8,7 @@ import Testing
 @testable import ForgeClusterAccess
 @testable import ForgeConfiguration
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -15,7 +16,6 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
@@ -379,7 +379,7 @@ import Testing
       found.health = await Status(spec, keys: keys, context: context).addingDrift(to: found.health)
       return found
     }.value
-    #expect(DiagnosisText(spec, diagnosis).lines.contains { $0.contains(Self.drift) })
+    #expect(DiagnosisResult(spec, diagnosis, at: 0).lines.contains { $0.contains(Self.drift) })
   }
 
   @Test func commandsSuggestedForExternallyChangedConfigIncludeTheClusterFileOption() throws {
@@ -389,7 +389,7 @@ import Testing
     let file = [["-c", "a"]]
     let options = AdvisedOptions([["import"]: file, ["adopt"]: file, ["up"]: file])
     let lines = try AdvisedOptions.$current.withValue(options) {
-      PlanText(wanted.spec, try plan(wanted)).refusalLines
+      PlanResult(wanted.spec, try plan(wanted)).refusalLines
     }
     #expect(lines.joined().ranges(of: " -c a").count == 3)
   }

@@ -29,7 +29,8 @@ import Testing
       state: "installed", roles: (actual ?? role).installerArgument ?? "")
     let text = NodeDescription.text(about, installation, active)
     candidate.reading = .success(
-      try NodeDescription(CommandResult(status: .exited(0), standardOutput: text), on: host))
+      try NodeDescription(
+        CommandResult(status: .exited(0), standardOutput: text), on: Samples.name("n")))
     return candidate
   }
 
@@ -87,9 +88,8 @@ import Testing
     let list = #"{"slaves":[{"id":7},{"id":"S","hostname":"10.0.4.21","active":true}]}"#
     let text = AgentsReport.text(
       master: HTTPResult(url: url), slaves: HTTPResult(url: url, text: list))
-    let report = try AgentsReport(
-      CommandResult(status: .exited(0), standardOutput: text), at: Samples.address("10.0.4.10"),
-      on: Samples.name("m"))
+    let report = try AgentsRequest(at: Samples.address("10.0.4.10")).report(
+      of: CommandResult(status: .exited(0), standardOutput: text), on: Samples.name("m"))
     #expect(report.agents == nil && report.readable.map(\.hostname) == ["10.0.4.21"])
   }
 }

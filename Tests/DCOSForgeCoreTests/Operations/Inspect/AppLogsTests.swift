@@ -52,10 +52,10 @@ import Testing
       var context = cluster.context()
       context.shell = AnsweringShell(base: cluster.shell) { node, task in
         switch task {
-        case .ask(.agentState, _):
+        case is QueryRequest<ExecutorsReport>:
           ClusterQuery.text([(.agent, HTTPResult(url: "", text: states["\(node)"] ?? Self.state()))]
           )
-        case .readTaskOutput: files.map(TaskOutput.text)
+        case is TaskOutputRequest: files.map(TaskOutput.text)
         default: nil
         }
       }

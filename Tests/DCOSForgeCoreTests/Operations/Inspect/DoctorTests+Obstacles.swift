@@ -2,15 +2,16 @@ import ForgeLibvirtXML
 import Foundation
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 @testable import ForgeWorkflows
 @testable import ForgeWorld
 

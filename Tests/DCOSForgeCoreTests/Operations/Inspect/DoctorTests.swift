@@ -2,11 +2,11 @@ import ForgeLibvirtXML
 import Foundation
 import Testing
 
+@testable import ForgeFiles
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
@@ -83,10 +83,10 @@ import Testing
     let checks = try DoctorEnvironment().examine()
     #expect(checks.filter { $0.state != .ok } == [])
     #expect(checks.count > 15)
-    let lines = DoctorText(cluster: "x", checks).lines
+    let lines = DoctorResult(cluster: "x", checks).lines
     #expect(lines.last == "x: no blocking problems found")
     #expect(lines.contains { $0.hasPrefix("  OK       xorriso    ") })
-    #expect(DoctorText(cluster: "x", checks).script == [])
+    #expect(DoctorResult(cluster: "x", checks).script == [])
   }
 
   @Test func missingHostFeatureThatTheClusterDoesNotNeedIsNotReported() throws {
@@ -213,7 +213,7 @@ import Testing
       }
       let checks = try surroundings.examine()
       #expect(checks.contains { $0.name == "leftover" && $0.evidence.contains(name) })
-      #expect(DoctorText(cluster: "x", checks).script == [])
+      #expect(DoctorResult(cluster: "x", checks).script == [])
     }
   }
 

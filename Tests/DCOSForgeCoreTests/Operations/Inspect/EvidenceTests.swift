@@ -5,6 +5,7 @@ import Testing
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeHealth
 @testable import ForgeKeys
 @testable import ForgeModel
@@ -12,7 +13,6 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRedaction
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
@@ -208,9 +208,8 @@ import Testing
     let result = try Simulation.run(on: cluster) { cluster in
       let node = Self.spec.nodes(.master)[0]
       let connections = NodeConnections(Self.spec, keys: Self.keys, shell: cluster.shell)
-      return try await connections.run(
-        .collectEvidence(
-          .init(role: .master, version: Self.spec.dcos.version, address: node.address)),
+      return try await connections.result(
+        of: EvidenceRequest(role: .master, version: Self.spec.dcos.version, address: node.address),
         on: node, timeout: .seconds(60))
     }.value
     #expect(result.standardOutput.contains("hunter2"))

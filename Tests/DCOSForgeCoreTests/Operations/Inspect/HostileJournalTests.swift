@@ -29,7 +29,7 @@ import Testing
   private struct Shell: RemoteShell {
     let cluster: SimulatedCluster
     let text: String?
-    let answers: @Sendable (NodeTask) -> Bool
+    let answers: @Sendable (any NodeTask) -> Bool
 
     func connect(
       to endpoint: NodeEndpoint, timeout: Duration
@@ -55,7 +55,7 @@ import Testing
     }
 
     func run(
-      _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
+      _ task: any NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
     ) async throws(ForgeError) -> CommandResult {
       guard shell.answers(task) else {
         return try await base.run(task, timeout: timeout, output: output)
@@ -64,7 +64,7 @@ import Testing
     }
 
     func stream(
-      _ task: NodeTask, input: CommandInput?, timeout: Duration,
+      _ task: any NodeTask, input: CommandInput?, timeout: Duration,
       output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
     ) async throws(ForgeError) -> CommandResult.Status {
       guard shell.answers(task) else {
@@ -95,7 +95,7 @@ import Testing
 
   private func run<Value: Sendable>(
     printing text: String?,
-    for answers: @escaping @Sendable (NodeTask) -> Bool = { $0.kind == .readLogs },
+    for answers: @escaping @Sendable (any NodeTask) -> Bool = { $0 is LogRequest },
     _ body: @escaping @Sendable (ForgeContext) async throws -> Value
   ) throws -> Simulation.Outcome<Value> {
     try Simulation.run(on: cluster) { cluster in
@@ -127,9 +127,7 @@ import Testing
 
   @Test func logsFollowReportsOnceThatANodeSentTooManyLines() throws {
     let said = Locked<[String]>([])
-    let follows: @Sendable (NodeTask) -> Bool = {
-      if case .readLogs(let request) = $0 { request.follows } else { false }
-    }
+    let follows: @Sendable (any NodeTask) -> Bool = { ($0 as? LogRequest)?.follows == true }
     _ = try run(printing: Self.flood, for: follows) { context in
       let logs = Logs(Self.spec, keys: Self.keys, context: context, redaction: Redaction())
       await withTaskGroup(of: Void.self) { group in
@@ -146,7 +144,7 @@ import Testing
   }
 
   @Test func diagnosticBundleOmitsOnlyTheNodeThatHangs() throws {
-    let collects: @Sendable (NodeTask) -> Bool = { $0.kind == .collectEvidence }
+    let collects: @Sendable (any NodeTask) -> Bool = { $0 is EvidenceRequest }
     let outcome = try run(printing: nil, for: collects) {
       await Evidence(Self.spec, keys: Self.keys, context: $0, redaction: Redaction())
         .collect(occasion: "a test", local: [])

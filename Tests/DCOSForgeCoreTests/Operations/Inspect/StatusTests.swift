@@ -112,7 +112,7 @@ import Testing
     cluster.plant(.componentFails(Samples.name(node), component))
     cluster.log(Samples.name(node), unit: unit, "no space left")
     let diagnosis = try diagnose(cluster)
-    let text = DiagnosisText(Samples.spec, diagnosis).lines.joined(separator: "\n")
+    let text = DiagnosisResult(Samples.spec, diagnosis, at: 0).lines.joined(separator: "\n")
     #expect(text.contains("no space left"), "\(text)")
     #expect(!text.contains("systemctl restart") && !text.contains("start the unit"), "\(text)")
   }
@@ -123,7 +123,7 @@ import Testing
     cluster.takeDown("dcos-cosmos.service", on: Samples.name("lxzk03"), as: .failed)
     if hasSecondFault { cluster.plant(.componentFails(Samples.name("lxb001"), .docker)) }
     let diagnosis = try diagnose(cluster)
-    let lines = DiagnosisText(Samples.spec, diagnosis).lines
+    let lines = DiagnosisResult(Samples.spec, diagnosis, at: 0).lines
     #expect(lines.contains { $0.contains("then: diagnose again") } == hasSecondFault, "\(lines)")
   }
 
@@ -298,7 +298,10 @@ import Testing
     let faults = StatusText(Samples.spec, health).lines.filter { $0.hasPrefix("fault ") }
     #expect(faults.map { $0.prefix { $0 != ":" } } == ["fault    docker on lxb00[2-3]"])
     let diagnosis = Diagnosis(health: health, fault: nil, journal: [], console: [])
-    #expect(DiagnosisText(Samples.spec, diagnosis).lines.contains { $0.contains(" lxb00[1-3]: ") })
+    #expect(
+      DiagnosisResult(Samples.spec, diagnosis, at: 0).lines.contains {
+        $0.contains(" lxb00[1-3]: ")
+      })
   }
 
   @Test func statusListsTheCauseFirstAndMarksDependentComponentsBlocked() throws {

@@ -100,7 +100,8 @@ import Testing
     active.record.id = "dcos-config--setup_1"
     let installation = bench.cluster.state.installation(of: try bench.node("lxzk01"))
     let text = NodeDescription.text(about, installation, active)
-    let node = try NodeDescription(CommandResult(status: .exited(0), standardOutput: text), on: "")
+    let node = try NodeDescription(
+      CommandResult(status: .exited(0), standardOutput: text), on: Samples.name("n"))
     let proof = try InstallerVerification(node, of: Samples.name("lxzk01"))
     #expect(proof.files == ["genconf/config.yaml": Array(config.utf8), "genconf/my.detect": [1]])
     #expect(

@@ -133,7 +133,7 @@ import Testing
       try bootAgentWithoutDCOSForge()
       try run(Request(.undoDrain([agent])))
     case "wipe": _ = try bench.wipe(["a1"], rejoins: true)
-    case "reimage": try run(Request(.reimage([agent])))
+    case "reimage": try run(Request(.systemDiskWipe([agent])))
     case "create": try snapshots { try await $0.create("two") }
     default: try snapshots { try await $0.restore("one") }
     }

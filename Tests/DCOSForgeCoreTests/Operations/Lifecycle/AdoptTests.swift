@@ -3,6 +3,7 @@ import Testing
 
 @testable import ForgeEngine
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeKeys
 @testable import ForgeLibvirtXML
 @testable import ForgeModel
@@ -11,7 +12,6 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts

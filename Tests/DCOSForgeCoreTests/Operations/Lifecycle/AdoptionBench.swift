@@ -3,13 +3,13 @@ import Testing
 
 @testable import ForgeEngine
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts

@@ -3,13 +3,13 @@ import Testing
 
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeHealth
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans

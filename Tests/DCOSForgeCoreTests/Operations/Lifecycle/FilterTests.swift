@@ -225,7 +225,9 @@ import Testing
     bench.spec.nodes.append(newcomer)
     try bench.up()
     bench.cluster.change { world in
-      for node in world.nodes where node.name != newcomer.name { world.load(earlier, on: node) }
+      for node in world.nodes where node.name != newcomer.name {
+        world.machines[node.disk]?.filter = earlier
+      }
     }
     let health = try status(bench)
     #expect(health.verdict == .degraded, "\(health.summary)")

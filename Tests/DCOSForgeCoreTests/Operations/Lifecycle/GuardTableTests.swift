@@ -23,7 +23,7 @@ import Testing
     case .up: [.keys, .lastCopy, .masterQuorum, .agentQuorum, .runningProgram]
     case .wipe(_, .machines): [.selection, .keys, .recoveredInstaller, .masterQuorum]
     case .wipe: [.selection, .keys, .recoveredInstaller, .masterQuorum, .agentQuorum, .rejoin]
-    case .reimage: [.selection, .keys, .agentQuorum, .rejoin, .runningProgram]
+    case .systemDiskWipe: [.selection, .keys, .agentQuorum, .rejoin, .runningProgram]
     case .power(.stop, _): [.selection, .hypervisors, .lastCopy, .masterQuorum, .runningProgram]
     case .power(.start, _): [.selection]
     case .power(.restart, _):
@@ -50,7 +50,7 @@ import Testing
     ]
     let actions: [Request.Action] = [
       .up(), .wipe(nodes, .machines(of: nodes)), .wipe(nodes, .cluster(until: .health)),
-      .reimage(nodes),
+      .systemDiskWipe(nodes),
       .repair(.machines(rebooting: Set(nodes))), .repair(.start),
       .repair(.insideNodes([], awaitsHealth: true)),
       .restore(Restoration(backup)), .deleteDisks([VolumeID("a", in: "shared", on: "hv3")]),

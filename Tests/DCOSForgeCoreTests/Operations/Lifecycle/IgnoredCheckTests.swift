@@ -4,13 +4,13 @@ import Testing
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
+@testable import ForgeFiles
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeRedaction
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
@@ -73,7 +73,7 @@ import Testing
     #expect(samples.allSatisfy { $0.hasSuffix(" 3.0") })
     let page = ClusterPage(spec, diagnosis, RunHistory([], gaps: []), at: 0, without: Redaction())
     #expect(page.document.contains("<td>ignored</td><td>fail: dcos-metronome.service"))
-    #expect(DiagnosisText(spec, diagnosis).lines.contains { $0.contains("IGNORED") })
+    #expect(DiagnosisResult(spec, diagnosis, at: 0).lines.contains { $0.contains("IGNORED") })
   }
 
   @Test func checksThatAreNotIgnoredStillDegradeTheCluster() throws {

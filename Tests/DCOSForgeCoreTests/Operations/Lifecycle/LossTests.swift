@@ -64,7 +64,8 @@ import Testing
     #expect(Set(report.plan.losses.map(\.key.kind)) == [.detach, .powerOff, .interrupt])
     #expect(RunSummary(bench.spec, report).lines.contains("Gone:"))
     #expect(try kept(bench).map(\.purpose) == ["system disk", "data disk /dcos/volume0"])
-    #expect(PlanText(bench.spec, try bench.plan()).lines.contains { $0.hasPrefix("2 kept disks") })
+    #expect(
+      PlanResult(bench.spec, try bench.plan()).lines.contains { $0.hasPrefix("2 kept disks") })
 
     bench.spec = Self.spec
     let back = try bench.up()

@@ -239,7 +239,7 @@ import Testing
     bench.spec.hypervisors[1].isClosed = isClosed
     bench.spec.nodes[2].hypervisor = isClosed ? nil : "hv1"
     let status = try run(bench) {
-      try await Workflow(Request(.reimage([$0.spec.nodes[2].name])), $0, context: $1)
+      try await Workflow(Request(.systemDiskWipe([$0.spec.nodes[2].name])), $0, context: $1)
         .run(delegate: UnattendedDelegate()).status
     }
     #expect(try status == .success && bench.node("a1").disk.hasPrefix("hv2:"))

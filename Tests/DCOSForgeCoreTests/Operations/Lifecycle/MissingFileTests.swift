@@ -44,8 +44,8 @@ import Testing
   @Test func wipeReinstallsAnAgentEvenIfTheLocalImageAndInstallerFilesAreMissing() throws {
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     var inputs: [String] = []
-    for case .taskStarted(_, .install(let installation)) in bench.cluster.state.trace.map(\.kind) {
-      inputs.append(installation.inputs)
+    for case .taskStarted(_, let task as InstallRequest) in bench.cluster.state.trace.map(\.kind) {
+      inputs.append(task.installation.inputs)
     }
     #expect(inputs.last == Blueprint(Samples.wanted()).generation.inputs)
     #expect(try bench.metadata("lxb001").parts[.image] == bench.metadata("lxb002").parts[.image])

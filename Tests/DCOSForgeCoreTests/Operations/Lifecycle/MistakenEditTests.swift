@@ -1,9 +1,9 @@
 import Testing
 
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples

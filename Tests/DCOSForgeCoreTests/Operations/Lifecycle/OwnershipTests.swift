@@ -215,7 +215,7 @@ import Testing
   @Test func planShowsOverviewOnlyForANewClusterAndSizeWarningsOnlyForNewOrResizedNodes() throws {
     var bench = Bench(seed: 74)
     bench.spec.nodes[4].size.vcpus = 1
-    func text() throws -> String { PlanText(bench.spec, try bench.plan()).lines.joined() }
+    func text() throws -> String { PlanResult(bench.spec, try bench.plan()).lines.joined() }
     #expect(try text().hasPrefix("New cluster \(bench.spec.name): DC/OS "))
     #expect(try text().contains("56.0 GiB of memory") && text().contains("lxb001: dcos-net"))
     try bench.up(until: .machines)

@@ -129,7 +129,7 @@ import Testing
     try Simulation.run(on: bench.cluster) { cluster in
       var context = cluster.context(events, of: wanted.spec)
       context.shell = AnsweringShell(base: context.shell) { node, task in
-        guard case .prompt = task, node == Samples.name("lxzk02") else { return nil }
+        guard task is PromptRequest, node == Samples.name("lxzk02") else { return nil }
         watches.withLock { $0 += 1 }
         return ""
       }
@@ -186,7 +186,7 @@ import Testing
     }
     #expect(
       !bench.cluster.state.trace.contains {
-        if case .taskStarted(_, .prompt) = $0.kind { true } else { false }
+        if case .taskStarted(_, is PromptRequest) = $0.kind { true } else { false }
       })
   }
 

@@ -134,7 +134,8 @@ import Testing
     #expect(try bench.plan().refusals.map(\.code) == [.majorityLost])
     bench.cluster.removeFaults()
     bench.cluster.powerOff(survivor)
-    bench.cluster.plant(.slowBoot(survivor, by: .seconds(120)), .reboot(survivor, during: .backUp))
+    bench.cluster.plant(
+      .slowBoot(survivor, by: .seconds(120)), .reboot(survivor, during: BackupRequest.name))
     if try repair(bench).status != .success { try repair(bench).check() }
     try expectData("apps", bench)
   }

@@ -18,7 +18,7 @@ import Testing
 @Suite(.limited(.cpu)) struct RejoinGuardTests {
   private static let agent = Samples.name("lxb001")
   private static let erasures: [Request.Action] = [
-    .reimage([agent]), .wipe([agent], .cluster(until: .health)),
+    .systemDiskWipe([agent]), .wipe([agent], .cluster(until: .health)),
   ]
   private let masters = Samples.spec.nodes(.master).map(\.name)
 

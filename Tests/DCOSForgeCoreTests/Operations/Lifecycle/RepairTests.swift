@@ -37,9 +37,11 @@ import Testing
     try bench.up()
     #expect(try problems(bench).isEmpty)
     #expect(
-      ProblemText(Samples.spec, []).lines == ["dcos_gsi: nothing to repair; the cluster is healthy"]
+      ProblemResult(Samples.spec, []).lines == [
+        "dcos_gsi: nothing to repair; the cluster is healthy"
+      ]
     )
-    #expect(ProblemText(Samples.spec, nil).lines[0].contains("does not exist"))
+    #expect(ProblemResult(Samples.spec, nil).lines[0].contains("does not exist"))
   }
 
   @Test func repairReportsAProblemForAnUnfinishedOrUnhealthyCluster() throws {
@@ -255,10 +257,10 @@ import Testing
     let found = try problems(bench)
     #expect(found.map(\.kind) == [.machineStopped, .machineMissing, .volumeMissing])
     #expect(found.map(\.resolution) == [.start, .make, .reimage])
-    let lines = ProblemText(Samples.spec, found).lines
+    let lines = ProblemResult(Samples.spec, found).lines
     #expect(lines[1].hasPrefix("lxb001  machine-stopped  start"))
     #expect(lines.contains { $0.contains("repair --auto") })
-    let whileRepairing = ProblemText(Samples.spec, found, isRepairing: true).lines
+    let whileRepairing = ProblemResult(Samples.spec, found, isRepairing: true).lines
     #expect(whileRepairing == Array(lines.prefix(1 + found.count)))
     #expect(try repair(bench).status == .success)
     #expect(try problems(bench).isEmpty)

@@ -36,8 +36,8 @@ import Testing
     let hypervisorsByNode = hypervisorsByNode(cluster)
     #expect(Set(wanted.spec.nodes(.master).compactMap { hypervisorsByNode[$0.name] }).count == 3)
     var attributes: [NodeName: [String]] = [:]
-    for case .taskStarted(let node, .install(let installation)) in cluster.state.trace.map(\.kind) {
-      attributes[node] = installation.attributes
+    for case .taskStarted(let node, let task as InstallRequest) in cluster.state.trace.map(\.kind) {
+      attributes[node] = task.installation.attributes
     }
     for node in wanted.spec.nodes where node.role != .bootstrap {
       let place = hypervisorsByNode[node.name] ?? "nowhere"
@@ -146,9 +146,9 @@ import Testing
     let cluster = SimulatedCluster(seed: 7)
     _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
     var zones: [NodeName: String] = [:]
-    for case .taskStarted(let node, .install(let installation)) in cluster.state.trace.map(\.kind)
-    where installation.region == "dc1" {
-      zones[node] = installation.zone
+    for case .taskStarted(let node, let task as InstallRequest) in cluster.state.trace.map(\.kind)
+    where task.installation.region == "dc1" {
+      zones[node] = task.installation.zone
     }
     #expect(zones == hypervisorsByNode(cluster).filter { $0.key != wanted.spec.bootstrap?.name })
     wanted.spec.dcos.region = nil

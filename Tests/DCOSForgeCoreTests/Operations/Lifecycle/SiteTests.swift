@@ -3,11 +3,11 @@ import Testing
 
 @testable import ForgeConfiguration
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans

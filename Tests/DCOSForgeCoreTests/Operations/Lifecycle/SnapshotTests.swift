@@ -69,7 +69,7 @@ import Testing
     let list = try on(bench) { try await $0.list() }
     #expect(list.map(\.name) == ["one"])
     #expect(list[0].nodes == bench.spec.nodes.map(\.name) && list[0].missing.isEmpty)
-    #expect(SnapshotText(cluster: "x", list).lines[1].hasSuffix("all \(bench.spec.nodes.count)"))
+    #expect(SnapshotResult(cluster: "x", list).lines[1].hasSuffix("all \(bench.spec.nodes.count)"))
     let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("one") } }
     #expect(error?.category == .refused)
   }

@@ -3,6 +3,7 @@ import Testing
 @testable import ForgeEngine
 @testable import ForgeHealth
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
@@ -58,7 +59,7 @@ import Testing
   }
 
   @Test func rebootWhileUnpackingPackagesInAdvanceProducesOnlyAWarning() throws {
-    let bench = Bench(seed: 303, faults: [.reboot(Self.agent, during: .stagePackages)])
+    let bench = Bench(seed: 303, faults: [.reboot(Self.agent, during: StageRequest.name)])
     let report = try bench.up()
     #expect(report.status == .success)
     #expect(records(report, .stagePackages).flatMap(\.outcome.warnings).count == 1)

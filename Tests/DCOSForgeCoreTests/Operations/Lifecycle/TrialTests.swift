@@ -51,7 +51,7 @@ import Testing
     let wanted = bench.wanted
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await Workflow(
-        Request(.reimage([Samples.name("lxb001")])), wanted,
+        Request(.systemDiskWipe([Samples.name("lxb001")])), wanted,
         context: cluster.context(of: wanted.spec)
       ).run(delegate: UnattendedDelegate())
     }
@@ -226,7 +226,7 @@ import Testing
     case "volumes": bench.cluster.change { $0.marathon.hasOrphanedVolumes = true }
     case "snapshot":
       bench.changeDomain("lxb001") { $0.metadata?.record(.restoreBegun(snapshot: "a")) }
-    default: bench.changeDomain("lxb001") { $0.metadata?.reset(reimage: .recovering) }
+    default: bench.changeDomain("lxb001") { $0.metadata?.reset(systemDiskWipe: .recovering) }
     }
     #expect(try diagnose().1.map(\.outcome) == [.notTested, .notTested, .notTested])
     #expect(tested.isEmpty)
@@ -248,7 +248,7 @@ import Testing
       bench.cluster.plant(.pathBlocked(from: master.name, to: agents[2].name, port: 5051))
     }
     let (diagnosis, results) = try diagnose()
-    let lines = DiagnosisText(bench.spec, diagnosis, trial: results).lines
+    let lines = DiagnosisResult(bench.spec, diagnosis, trial: results, at: 0).lines
     #expect(lines.contains("  passed: lxb002"))
     #expect(lines.contains("  not tested: lxb001: the agent is drained or deactivated"))
     #expect(lines.contains("  failed: lxb003: the task is stuck in TASK_STAGING"))

@@ -56,7 +56,7 @@ import Testing
       if metadata.role.isAgent { replacement?.wasUninstalled = false }
       metadata.lifecycle = Samples.must(
         VMLifecycle(
-          old.setup, reimage: old.reimage, replacement: replacement, disks: old.disks,
+          old.setup, systemDiskWipe: old.systemDiskWipe, replacement: replacement, disks: old.disks,
           marks: old.marks.subtracting([.blank]), keptSerials: old.keptSerials))
       return metadata
     }

@@ -71,7 +71,8 @@ import Testing
       if case .changed(agent, "drained") = event.kind { stop.raise() }
       return nil
     }
-    let report = try bench.run(keepsDataDisks ? .reimage([agent]) : .rejoin("lxb001"), stop: stop)
+    let report = try bench.run(
+      keepsDataDisks ? .systemDiskWipe([agent]) : .rejoin("lxb001"), stop: stop)
     #expect(report.status == .interrupted)
     #expect(bench.cluster.state.ensemble.drained == [])
     #expect(try bench.metadata("lxb001").hasNoPendingWork)
@@ -178,14 +179,13 @@ import Testing
 
   @Test func wipeRunsSyncOnTheOldVMBeforePoweringItOff() throws {
     let bench = try installed()
-    let commands = Locked<[NodeTask]>([])
+    let commands = Locked<[any NodeTask]>([])
     bench.cluster.observe { event, _ in
       if case .taskStarted(_, let task) = event.kind { commands.withLock { $0.append(task) } }
       return nil
     }
     bench.kill(.rejoin("lxb001"), after: .remove)
-    #expect(
-      commands.withLock { $0.contains { if case .shell("sync") = $0 { true } else { false } } })
+    #expect(commands.withLock { $0.contains { ($0 as? ShellRequest)?.command == "sync" } })
   }
 
   @Test func planWarnsThatOldDisksAreErasedBeforeNewOnesAreCreatedWhenThePoolIsFull() throws {
@@ -260,12 +260,12 @@ import Testing
   // MARK: --keep-data-disks
 
   @Test func systemDiskWipeKilledBeforeErasingNeedsConfirmationAndCanBeUndone() throws {
-    func reimage(killAt point: Int?) throws -> Bench {
+    func systemDiskWipe(killAt point: Int?) throws -> Bench {
       let bench = try installed(draining: true)
       let wanted = bench.wanted
       _ = try? Simulation.run(on: bench.cluster, killAtChanges: point) { cluster in
         try await Workflow(
-          Request(.reimage([Samples.name("lxb001")])), wanted,
+          Request(.systemDiskWipe([Samples.name("lxb001")])), wanted,
           context: cluster.context(of: wanted.spec)
         ).run()
       }
@@ -274,13 +274,13 @@ import Testing
     let start = try installed(draining: true).cluster.state.changes
     var interrupted: [Bench] = []
     for point in start + 1...start + 20 {
-      let bench = try reimage(killAt: point)
+      let bench = try systemDiskWipe(killAt: point)
       if bench.objects(of: "delete-volume").contains(where: { $0.hasSuffix(".qcow2") }) { break }
-      if try bench.metadata("lxb001").isReimaging { interrupted.append(bench) }
+      if try bench.metadata("lxb001").isWipingSystemDisk { interrupted.append(bench) }
     }
     #expect(interrupted.count > 3)
     for bench in TestSize.sample(interrupted) + interrupted.suffix(1)
-    where try bench.metadata("lxb001").isReimaging {
+    where try bench.metadata("lxb001").isWipingSystemDisk {
       #expect(try bench.plan().needsConfirmation)
       try bench.undoWipe(["lxb001"]).check()
       // Only the step that synchronizes the clock may make a change, because the VM has just

@@ -94,7 +94,7 @@ import Testing
     }.value
     #expect(!plan.hasChanges)
     #expect(
-      PlanText(Self.spec, plan).summary
+      PlanResult(Self.spec, plan).summary
         == "No changes on the checked nodes. 10 agents not checked.")
   }
 }

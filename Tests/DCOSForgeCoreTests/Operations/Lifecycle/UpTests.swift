@@ -41,7 +41,7 @@ import Testing
       let bench = Bench(seed: 1, spec: spec)
       let queries = Locked(0)
       bench.cluster.observe { event, _ in
-        if case .taskFinished(let node, .ask, _) = event.kind, names.contains(node) {
+        if case .taskFinished(let node, "ask", _) = event.kind, names.contains(node) {
           queries.withLock { $0 += 1 }
         }
         return nil
@@ -102,7 +102,7 @@ import Testing
     cluster.plant(fault)
     let asked = Locked<[NodeName: Int]>([:])
     cluster.observe { event, _ in
-      if case .taskStarted(let node, .readHealth) = event.kind {
+      if case .taskStarted(let node, is HealthRequest) = event.kind {
         asked.withLock { $0[node, default: 0] += 1 }
       }
       return nil
@@ -320,8 +320,8 @@ final class AgentInvariant: Sendable {
   func open() { isOpen.withLock { $0 = true } }
 
   func violation(_ event: WorldEvent) -> String? {
-    guard case .taskStarted(let node, .install(let installation)) = event.kind,
-      installation.role.isAgent, !isOpen.withLock({ $0 })
+    guard case .taskStarted(let node, let task as InstallRequest) = event.kind,
+      task.installation.role.isAgent, !isOpen.withLock({ $0 })
     else { return nil }
     return "agent \(node) is installed before the quorum is proved"
   }

@@ -328,7 +328,7 @@ import Testing
     let generation = Blueprint(wanted).generation
     invariants.runBegan = world.now
     #expect(
-      invariants.checkOldFilesStayServed(.generate(generation), world)?.hasSuffix(
+      invariants.checkOldFilesStayServed(generation, world)?.hasSuffix(
         "no longer served") == true)
     invariants.losses = [agent.disk]
     let end = Event.Kind.stepFinished(StepID(.upgradeAgent, agent.name), .changed(""))

@@ -5,6 +5,7 @@
 @testable import ForgeRehearsal
 @testable import ForgeSupport
 @testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 @testable import ForgeWorld
 
 /// A failure, mistake or wrong edit that affects a simulated cluster until a remedy fixes it.

@@ -44,7 +44,7 @@ struct OperatorCommand: Sendable {
     // off all masters.
     case ("snapshot", "restore"), ("destroy", _), ("disks", _): .destroy
     case ("wipe", _) where isUndo: .undo(Set(nodes))
-    case ("wipe", _): has("--keep-data-disks") ? .reimage(Set(nodes)) : .wipe(Set(nodes))
+    case ("wipe", _): has("--keep-data-disks") ? .systemDiskWipe(Set(nodes)) : .wipe(Set(nodes))
     case ("up", _) where namesNodes || has("--until"): .partialUp
     case ("drain", _): .partialUp
     default: .up(changing: nil)
@@ -88,7 +88,7 @@ struct OperatorCommand: Sendable {
     case ("wipe", _) where isUndo:
       return try await workflow(.undoWipe(nodes)).run(delegate: delegate)
     case ("wipe", _) where has("--keep-data-disks"):
-      return try await workflow(.reimage(nodes)).run(delegate: delegate)
+      return try await workflow(.systemDiskWipe(nodes)).run(delegate: delegate)
     case ("wipe", _):
       let extent: RunExtent = has("--rejoin") ? .cluster(until: .health) : .machines(of: nodes)
       return try await workflow(.wipe(nodes, extent)).run(delegate: delegate)

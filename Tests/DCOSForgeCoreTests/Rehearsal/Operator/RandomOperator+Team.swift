@@ -1,9 +1,9 @@
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeRehearsal
-@testable import ForgeState
 @testable import ForgeWorkflows
 @testable import ForgeWorld
 

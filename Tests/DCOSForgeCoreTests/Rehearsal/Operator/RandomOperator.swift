@@ -180,9 +180,8 @@ struct RandomOperator {
   ) throws -> [Remedy]? {
     // The invariants let `start` change the libvirt network and pool only after an accident.
     let omitted = open.first { $0.incident.kind == .missingLine }?.incident.node.name
-    driver.invariants.note(
-      omitted.map(Accident.missingLine) ?? .unmountedPool, isForced: line.contains("--force"),
-      on: cluster)
+    driver.invariants.expectAccidents(
+      omitting: omitted, isForced: line.contains("--force"), on: cluster)
     try wait()
     try reloadKeys()
     defer { access.outdated = nil }

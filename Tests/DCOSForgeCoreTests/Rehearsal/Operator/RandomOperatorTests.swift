@@ -164,6 +164,15 @@ import Testing
       .expectNoViolation()
   }
 
+  @Test func wipeReleasesTheVolumeOfAnAgentThatAnUndoHasBroughtBack() {
+    let moves: [Move] = [
+      .startApp(Samples.name("a2")),
+      .run("wipe a2 m3 --rejoin --no-prepared-layer", .stopAtRecord(5)), .run("up"),
+      .run("wipe a2 --undo"), .run("wipe a2 --rejoin --no-prepared-layer"),
+    ]
+    Trial(moves: moves, seed: 102).expectNoViolation()
+  }
+
   /// Seeds whose sequences once left an agent drained, hid a kept disk, or blamed the network.
   @Test(arguments: TestSize.sample([156, 187, 980, 1572, 1784, 1816]))
   func sequenceThatOnceBrokeARuleKeepsAll(seed: Int) {

@@ -1,11 +1,11 @@
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples

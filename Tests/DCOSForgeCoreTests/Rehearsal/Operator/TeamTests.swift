@@ -1,12 +1,12 @@
 import Testing
 
 @testable import ForgeEngine
+@testable import ForgeFiles
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeReporting
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
@@ -100,7 +100,7 @@ import Testing
         "this-state-directory 3", "listed 3", "listed 3", "listed 3", "other-state-directory 3",
         "unlisted 1",
       ])
-    let lines = KeyListingText(listing).lines
+    let lines = KeyListingResult(cluster: "dcos", listing).lines
     #expect(lines.contains { $0.contains(" bob ") && $0.contains("other state directory") })
     #expect(lines.last?.contains("unlisted, with options") == true)
   }

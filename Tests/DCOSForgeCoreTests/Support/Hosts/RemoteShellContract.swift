@@ -147,7 +147,7 @@ enum RemoteShellContract {
       #expect(sent.withLock { $0.last } == 100_000)
       #expect(
         try await connection.download(path, limit: 100_000, timeout: .seconds(60)) == bytes)
-      let sum = try await connection.run(.checksum(path: path), timeout: .seconds(60))
+      let sum = try await connection.run(ChecksumRequest(path: path), timeout: .seconds(60))
       #expect(sum.standardOutput.count == 65)
       for (target, limit) in [(path, 99_999), (path + ".no", 100_000)] {
         let error = await #expect(throws: ForgeError.self) {

@@ -26,3 +26,15 @@ enum TestWorld {
     }
   }()
 }
+
+extension LibvirtHypervisor {
+  /// Calls a function of libvirt that dcosforge never needs, with the domain and no flags.
+  func call(_ function: String, on uuid: String) async throws {
+    typealias Function = @convention(c) (OpaquePointer, UInt32) -> Int32
+    try await perform(function, on: uuid) {
+      guard let domain = try $0.domain(uuid: uuid) else { return }
+      let symbol = unsafe dlsym(dlopen("libvirt.so.0", RTLD_NOW), function)
+      _ = unsafe unsafeBitCast(symbol, to: Function.self)(domain.pointer, 0)
+    }
+  }
+}

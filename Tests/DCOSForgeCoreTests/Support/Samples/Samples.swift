@@ -126,12 +126,12 @@ extension Samples {
   }
 
   static func command(_ line: String, id: String = "a", run: Int64 = 1, patience: Int64 = 600)
-    -> NodeTask
+    -> any NodeTask
   {
     var command = OperatorCommandLine(
       line, as: OperatorProgram(.command, id: id), on: spec.nodes[4], of: spec)
     command.attempt = .init(run: run, patience: patience)
-    return .runCommand(command)
+    return command
   }
 
   /// Returns a user-supplied script that runs on the first master after DC/OS is installed.

@@ -3,12 +3,14 @@
 extension VMMetadata {
   /// Replaces the whole lifecycle. Without arguments, no work is pending afterward.
   mutating func reset(
-    to setup: VMLifecycle.Setup = .installed, reimage: VMLifecycle.Reimage? = nil,
+    to setup: VMLifecycle.Setup = .installed, systemDiskWipe: VMLifecycle.SystemDiskWipe? = nil,
     disks: VMLifecycle.DiskWork? = nil, marks: Set<VMLifecycle.Mark> = [],
     keptSerials: [String] = []
   ) {
     lifecycle = Samples.must(
-      VMLifecycle(setup, reimage: reimage, disks: disks, marks: marks, keptSerials: keptSerials))
+      VMLifecycle(
+        setup, systemDiskWipe: systemDiskWipe, disks: disks, marks: marks, keptSerials: keptSerials)
+    )
   }
 
   mutating func record(_ event: VMLifecycle.Event) {
@@ -32,13 +34,13 @@ extension Samples {
     for setup in [
       VMLifecycle.Setup.buildingLayer, .firstBoot, .installing, .installed, .superseded,
     ] {
-      for reimage in [VMLifecycle.Reimage?.none, .agreed, .erasing, .recovering] {
+      for systemDiskWipe in [VMLifecycle.SystemDiskWipe?.none, .agreed, .erasing, .recovering] {
         for disks in [VMLifecycle.DiskWork?.none, .setUp, .replaceLost] {
           for marks in [[], all] + all.map({ [$0] }) {
             for replacement in [nil, VMLifecycle.Replacement()] {
               states += [nil, "a"].map {
                 VMLifecycle(
-                  setup, reimage: reimage, replacement: replacement, disks: disks,
+                  setup, systemDiskWipe: systemDiskWipe, replacement: replacement, disks: disks,
                   marks: Set(marks), keptSerials: ["kept"], awaitedSnapshot: $0)
               }
             }

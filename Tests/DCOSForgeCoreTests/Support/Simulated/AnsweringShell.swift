@@ -5,7 +5,7 @@
 /// A shell whose nodes print what `answer` returns. Tasks for which that is nil go to `base`.
 struct AnsweringShell: RemoteShell {
   let base: any RemoteShell
-  let answer: @Sendable (NodeName, NodeTask) -> String?
+  let answer: @Sendable (NodeName, any NodeTask) -> String?
 
   func connect(
     to endpoint: NodeEndpoint, timeout: Duration
@@ -17,22 +17,22 @@ struct AnsweringShell: RemoteShell {
 
   private final class Connection: NodeConnection {
     let base: any NodeConnection
-    let answer: @Sendable (NodeTask) -> String?
+    let answer: @Sendable (any NodeTask) -> String?
 
-    init(base: any NodeConnection, answer: @escaping @Sendable (NodeTask) -> String?) {
+    init(base: any NodeConnection, answer: @escaping @Sendable (any NodeTask) -> String?) {
       self.base = base
       self.answer = answer
     }
 
     func run(
-      _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
+      _ task: any NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
     ) async throws(ForgeError) -> CommandResult {
       if let text = answer(task) { return CommandResult(status: .exited(0), standardOutput: text) }
       return try await base.run(task, timeout: timeout, output: output)
     }
 
     func stream(
-      _ task: NodeTask, input: CommandInput?, timeout: Duration,
+      _ task: any NodeTask, input: CommandInput?, timeout: Duration,
       output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
     ) async throws(ForgeError) -> CommandResult.Status {
       throw ForgeError(.internalFault, "unexpected stream")

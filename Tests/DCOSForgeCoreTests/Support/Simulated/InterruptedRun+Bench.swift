@@ -179,7 +179,7 @@ extension InterruptedRun.Guest {
     guest.agentNumber = agentNumber
     guest.isGone = facts.contains(.gone)
     guest.isFenced = facts.contains(.fenced)
-    guest.isReimaged = facts.contains(.reimaged)
+    guest.keepsDataDisks = facts.contains(.reimaged)
     guest.withholdsDisks = facts.contains(.withholdsDisks)
   }
 }

@@ -1,5 +1,5 @@
+@testable import ForgeFiles
 @testable import ForgeModel
-@testable import ForgeState
 @testable import ForgeSupport
 @testable import ForgeTestSamples
 

@@ -22,7 +22,7 @@ func makePlanningBenchmark(_ count: Int, isInstalled: Bool, on hosts: Int) -> ()
   }
   return {
     let plan = Planner(wanted, observed: observed).plan()
-    #expect(!PlanText(wanted.spec, plan).lines.isEmpty)
+    #expect(!PlanResult(wanted.spec, plan).lines.isEmpty)
     _ = LiveBoard(wanted.spec, plan: plan)
     return plan.steps.count
   }
@@ -61,7 +61,7 @@ func makeDrainPlanningBenchmark(agents count: Int) -> () throws -> Int {
     observed.apps = .success(apps)
     let plan = Planner(wanted, observed: observed, Request(.power(.restart, agents.map(\.name))))
       .plan()
-    #expect(!PlanText(wanted.spec, plan).lines.isEmpty)
+    #expect(!PlanResult(wanted.spec, plan).lines.isEmpty)
     return plan.apps.count { $0.gap == nil }
   }
 }

@@ -2,11 +2,11 @@ import Foundation
 import Testing
 
 @testable import ForgeConfiguration
+@testable import ForgeFiles
 @testable import ForgeGenconf
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeState
 @testable import ForgeTestBasics
 
 /// A published commit whose stored state is recorded under `Released/Recorded/`.
@@ -59,7 +59,7 @@ struct Release: CustomStringConvertible, Sendable {
   func inputs() throws -> (ClusterSpec, GenconfFiles) {
     let reading = ClusterFileReader(environment: [:])
       .read(try bytes("dcosforge.yaml"), file: "", baseDirectory: "/")
-    let script = String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self)
+    let script = String(decoding: ShippedGenconf.files[1].bytes, as: UTF8.self)
     return (
       try #require(reading.cluster),
       GenconfFiles(config: try bytes("config.yaml"), ipDetect: script)

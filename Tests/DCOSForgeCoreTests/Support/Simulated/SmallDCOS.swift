@@ -23,7 +23,7 @@ enum SmallDCOS {
   }
 
   static func run(
-    _ task: NodeTask, _ number: Int, _ cluster: SimulatedCluster
+    _ task: any NodeTask, _ number: Int, _ cluster: SimulatedCluster
   ) async throws -> CommandResult {
     while true {
       do {
@@ -37,14 +37,14 @@ enum SmallDCOS {
 
   static func prepare(_ number: Int, _ cluster: SimulatedCluster) async throws {
     let result = try await run(
-      .prepare(Preparation(role: role(number), version: version, packages: PackageSpec())), number,
+      Preparation(role: role(number), version: version, packages: PackageSpec()), number,
       cluster)
     #expect(result.succeeded)
   }
 
   static func install(_ number: Int, _ cluster: SimulatedCluster) async throws {
     _ = try await run(
-      .install(
+      InstallRequest(
         Installation(
           role: role(number), version: version, bootstrapURL: url, files: served,
           inputs: "x 1")), number, cluster)
@@ -61,11 +61,10 @@ enum SmallDCOS {
       installer, to: "/root/dcos/dcos_generate_config.sh", mode: 0o755, timeout: .seconds(60),
       progress: nil)
     _ = try await run(
-      .generate(
-        GenerateRequest(
-          directory: "/root/dcos", installer: SimulatedCluster.checksum(of: installer),
-          inputs: "f")), 1, cluster)
-    _ = try await run(.serve(serving), 1, cluster)
+      GenerateRequest(
+        directory: "/root/dcos", installer: SimulatedCluster.checksum(of: installer),
+        inputs: "f"), 1, cluster)
+    _ = try await run(ServeRequest(serving), 1, cluster)
   }
 
   /// Creates all five VMs, sets up the bootstrap node, and installs DC/OS on these masters only.

@@ -113,7 +113,7 @@ enum SmallWorld {
         group.addTask {
           try await machine(cluster, node)
           let connection = try await connect(cluster, node)
-          let result = try await connection.run(.awaitCloudInit, timeout: .seconds(100))
+          let result = try await connection.run(CloudInitRequest(for: node), timeout: .seconds(100))
           #expect(result.succeeded)
           await connection.close()
         }

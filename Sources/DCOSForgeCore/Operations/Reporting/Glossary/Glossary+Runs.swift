@@ -1,96 +1,8 @@
+import ForgePlanning
+
 extension Glossary {
   static let steps = Section(
-    "step",
-    """
-    adopt: a node's host key and generation are in the state directory, and the user key is on the \
-    node
-    network: the libvirt network with its fixed hosts
-    pool: the storage pool
-    base-image: the base image in the pool, named by its SHA-256
-    record-access: every VM's metadata has the keys, addresses and resolvers of the cluster file
-    drain: an agent whose VM is about to be removed has stopped its tasks
-    quorum-guard: the remaining masters keep the quorum without the node
-    remove: a node's VM of an earlier generation is gone; its disks stay, unless the losses say so
-    reimage: an agent's checkpoint is saved and its system disk erased; its data disks stay
-    resume-agent: an agent runs again on the system disk that an interrupted reimage was to erase
-    layer-builder: the VM that builds a layer has the prerequisites, before the packages are served
-    prepared-layer: a disk with the prerequisites and the staged packages, which backs the disks \
-    of later VMs
-    stop: a VM is shut down
-    create-snapshot: every VM has a part of the snapshot
-    revert-snapshot: every VM has the disks and the definition of the snapshot
-    delete-snapshot: no VM has a part of the snapshot
-    delete-disks: the selected kept disks of a hypervisor are deleted
-    destroy: nothing of the cluster is left on a hypervisor
-    machine: overlay, seed and domain of one node, started
-    start: the VM of an installed node is started or resumed, with its network link up
-    reachable: SSH login works with the expected host key, cloud-init is done, and the node has \
-    the recorded keys, packet filter and resolvers
-    disks: data disks are formatted and mounted, and file systems fill their disks
-    autostart: the VMs start with their host, or not, as the cluster file says
-    authorized-keys: a node accepts the recorded keys, and none that was revoked
-    host-key: a VM presents its new SSH host key
-    set-resolvers: a VM's network configuration has `network.resolvers`
-    record-migration: the disks that a migration left are marked, so that no VM boots from them
-    step-clock: a clock that has fallen behind or jumped is stepped
-    reactivate: an agent that was drained gets tasks again
-    pre-scripts: the operator's scripts before the prerequisites
-    time: the clock is configured and synchronized
-    prerequisites: the prerequisites of DC/OS
-    filter: the node refuses machines that are neither nodes nor in `network.allow`
-    update-filters: the packet filters of the running nodes match the record of access
-    prune-filters: the running nodes refuse the addresses of the VMs that the run has removed
-    ip-detect: ip-detect prints the node's address
-    reach-peers: the node reaches the others across hypervisors
-    upgrade-gate: the cluster is healthy enough to be upgraded
-    backup: what an upgrade could lose is in the state directory
-    upload-installer: `dcos_generate_config.sh` is on the bootstrap node
-    generate: genconf on the bootstrap node, `dcos_generate_config.sh` run
-    serve: the nginx container
-    verify-served: the original bootstrap node of an imported cluster serves what the masters run
-    fetch: the served files arrive on the node
-    preflight: DC/OS's own preflight and ours
-    stage-packages: the packages of an installation are unpacked beside /opt/mesosphere
-    fetch-packages: the packages of an upgrade are on the node
-    install-master: `dcos_install.sh` on a master
-    upgrade-masters: DC/OS on the masters is upgraded, one at a time
-    stage-backup: a backup is unpacked on a master
-    stop-services: the master's services are stopped, and stay so across a reboot
-    compare-volumes: no persistent volume is lost beyond those that the plan has listed
-    replace-data: the master's data are those of the backup
-    resume-services: the master's services are started again
-    repair-epoch: ZooKeeper loads its data again after an epoch file was torn
-    resync-zookeeper: a master's corrupt ZooKeeper data are replaced by those of the others
-    save-survivor: the surviving masters are stopped, and the newest one's data are saved locally
-    fence-master: a new master cannot start its services before it has the survivor's data
-    finish-restore: the master no longer records an unfinished restore
-    finish-rebuild: the master no longer records an unfinished rebuild
-    copy-replicated-log: a quorum of masters has Mesos's replicated log again, from one that kept \
-    it
-    quorum: the ZooKeeper quorum is verified
-    restore-etcd-keys: etcd has the backup's keys of the v2 API
-    restore-users: the IAM database is that of the backup
-    restore-mesos: Mesos has the backup's quotas, weights and maintenance schedule
-    restart-clients: the node's services that have cached restored data are restarted
-    reset-agent: an agent that cannot use its ID, and runs no task, registers with a new one
-    upgrade-agent: DC/OS on an agent is upgraded
-    mark-gone: Mesos and its frameworks have given up the agent whose disks this run erases
-    install-agent: `dcos_install.sh` on an agent
-    recover-agent: a reimaged agent is active again, with its persistent volumes
-    join: the leader lists the agent
-    post-scripts: the operator's scripts after the installation
-    attributes: an agent has registered with the attributes of the cluster file
-    restart-services: Docker and DC/OS's services use the proxy and the CA certificates
-    rejoin: a node that an earlier run resized is back in the cluster
-    check: the command of `restart --check` passes before the first node restarts
-    restart: a node is rebooted, with its new size if it has one, and is back in the cluster
-    retire: an agent that was removed from the cluster file is drained and undefined; its disks \
-    stay
-    health: every component is healthy
-    trial: a task runs on each new agent
-    erase-disks: the old disks of the nodes that this run has wiped are erased
-    finish-patch: no node records an unfinished `restart --run`
-    """)
+    "step", StepCatalog.rows.map { "\($0.kind.rawValue): \($0.explanation)\n" }.joined())
 
   static let stages = Section(
     "stage",
@@ -171,7 +83,9 @@ extension Glossary {
     "error code",
     """
     backup-corrupt: the backup is truncated or corrupt
+    changed-by-hand: a node's DC/OS configuration has a change that `genconf/` lacks
     database-down: a database of the masters does not respond
+    drain-gave-up: a drain stopped waiting for an app, for Marathon or for its agent
     host-key-unknown: ssh does not know the host's key yet
     is-directory: the path is a directory, not a file
     open-permissions: other users can access a private file or directory

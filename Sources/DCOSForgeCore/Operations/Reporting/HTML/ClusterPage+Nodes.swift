@@ -1,5 +1,4 @@
 import ForgeDCOS
-import ForgeEvents
 import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol

@@ -1,8 +1,8 @@
 import ForgeEngine
 import ForgeEvents
+import ForgeFiles
 import ForgeModel
 import ForgePlanning
-import ForgeState
 import ForgeSupport
 
 extension ClusterPage {
@@ -28,7 +28,7 @@ extension ClusterPage {
   private func facts(_ run: PastRun, _ timeline: Timeline, _ before: PastRun?) -> HTML {
     let ending = RunEndingText.words(run, history.ending(of: run))
     var facts: [(HTML, String)] = [
-      ("Started", HistoryText.time(run.began) + " UTC"),
+      ("Started", HistoryResult.time(run.began) + " UTC"),
       ("Result", "after \(run.elapsed.brief): \(ending)"),
       ("Steps", "\(run.planned.of("step")), \(run.changes.of("change"))"),
     ]
@@ -36,7 +36,7 @@ extension ClusterPage {
       facts.append(("Critical path", "\(timeline.path.total.brief): \(timeline.path.text)"))
     }
     if let before {
-      let difference = TimelineText.difference(run.elapsed, before.elapsed)
+      let difference = TimelineResult.difference(run.elapsed, before.elapsed)
       let words = difference.isEmpty ? "about the same" : "this run " + difference
       facts.append(("Previous", "run \(before.number) took \(before.elapsed.brief), \(words)"))
     }
@@ -133,7 +133,7 @@ extension ClusterPage {
     let durations = Timeline(before.records).durations
     let rows = timeline.bars.compactMap { bar -> (weight: Duration, row: [HTML])? in
       guard let old = durations[bar.id] else { return nil }
-      let difference = TimelineText.difference(bar.duration, old)
+      let difference = TimelineResult.difference(bar.duration, old)
       guard !difference.isEmpty else { return nil }
       return (
         max(bar.duration - old, old - bar.duration),
@@ -148,7 +148,7 @@ extension ClusterPage {
   private var runs: HTML {
     let rows = history.runs.suffix(Self.runLimit).reversed().map { run -> [HTML] in
       [
-        text("\(run.number)"), text(HistoryText.time(run.began)), text(run.command),
+        text("\(run.number)"), text(HistoryResult.time(run.began)), text(run.command),
         text(run.elapsed.brief), text("\(run.changes)"),
         text(RunEndingText.words(run, history.ending(of: run))),
       ]

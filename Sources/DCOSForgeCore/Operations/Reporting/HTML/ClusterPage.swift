@@ -1,10 +1,8 @@
-import ForgeDCOS
-import ForgeEvents
+package import ForgeFiles
 import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgeRedaction
-package import ForgeState
 import ForgeSupport
 package import ForgeWorkflows
 
@@ -120,7 +118,7 @@ package struct ClusterPage: Sendable {
           [
             text(
               "DC/OS \(spec.dcos.version) on \(spec.nodes.count.of("node")), as of "
-                + "\(HistoryText.time(time)) UTC")
+                + "\(HistoryResult.time(time)) UTC")
           ]),
       ])
   }
@@ -146,7 +144,7 @@ package struct ClusterPage: Sendable {
         ("Fix", text(fault.fix)),
       ]
     }
-    let next = DiagnosisText(spec, diagnosis).next(cause)
+    let next = DiagnosisResult(spec, diagnosis, at: time).next(cause)
     facts.append(("Next", HTML.tag("code", [:], [text(next)])))
     let evidenceLines = diagnosis.journal.map { "\($0.unit): \($0.message)" } + diagnosis.console
     var content = [

@@ -1,4 +1,3 @@
-import ForgeEvents
 import ForgeRedaction
 import ForgeSupport
 

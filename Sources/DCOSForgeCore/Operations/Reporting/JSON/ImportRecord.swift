@@ -22,7 +22,8 @@ package struct ImportRecord: Encodable, Sendable {
   var changes: [String]?
 
   package init(
-    _ spec: ClusterSpec, _ found: ImportedCluster, files: [String], changes: [String]? = nil
+    _ spec: ClusterSpec, _ found: ImportedCluster, files: [String], changes: [String]?,
+    warnings: [String]
   ) {
     self.changes = changes
     cluster = spec.name
@@ -34,6 +35,6 @@ package struct ImportRecord: Encodable, Sendable {
         attributes: $0.attributes, unreachable: found.unreachable[$0.address]?.description)
     }
     self.files = files
-    warnings = ImportText(spec, found).warnings
+    self.warnings = warnings
   }
 }

@@ -1,8 +1,8 @@
 import ForgeEngine
 package import ForgeEvents
+package import ForgeFiles
 import ForgeModel
 import ForgePlanning
-package import ForgeState
 import ForgeSupport
 
 /// The runs in the journal, for JSON output.

@@ -1,4 +1,3 @@
-import ForgeEvents
 package import ForgeModel
 package import ForgeSupport
 

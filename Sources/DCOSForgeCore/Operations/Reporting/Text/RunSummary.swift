@@ -1,6 +1,5 @@
 import Algorithms
 package import ForgeEngine
-import ForgeEvents
 package import ForgeModel
 import ForgePlanning
 import ForgeSupport
@@ -86,7 +85,7 @@ package struct RunSummary: Sendable {
       case .stopped:
         let kind = record.step.id.kind.rawValue
         guard record.hasNotStarted else { return "stopped during \(kind)" }
-        // A wipe takes hold of all its masters at once, so also of those that it has not reached.
+        // A wipe commits to all its masters at once, so also of those that it has not reached.
         let isUnchanged = own.allSatisfy { record in
           if case .unchanged = record.outcome { true } else { record.hasNotStarted }
         }

@@ -1,12 +1,10 @@
 import Algorithms
 import ForgeDCOS
-import ForgeEvents
 package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 import ForgeRedaction
-import ForgeState
 import ForgeSupport
 
 package struct StatusText: Sendable {

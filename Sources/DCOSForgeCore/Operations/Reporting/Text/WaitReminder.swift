@@ -1,5 +1,4 @@
 package import ForgeEvents
-import ForgeModel
 package import ForgePlanning
 
 /// A reminder of what each running step waits for, once the wait is unusual and then every minute.

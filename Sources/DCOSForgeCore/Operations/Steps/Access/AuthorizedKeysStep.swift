@@ -64,11 +64,10 @@ struct AuthorizedKeysStep: Step {
     async throws(ForgeError)
   {
     let line = context.blueprint.wanted.keys.userPublicLine
-    let result = try await context.run(
-      .authorize(
+    _ = try await context.run(
+      AuthorizeRequest(
         key: found.lines(forUserKey: line), account: context.spec.ssh.login(of: node).user),
-      on: node, timeout: context.connections.queryTimeout)
-    _ = try AuthorizeReport(result, on: node.name)
+      on: node)
     try await context.proveLogin(to: node)
     try await context.machines.updateMetadata(of: [node]) {
       $0.add(userKeys: [line])
@@ -79,9 +78,8 @@ struct AuthorizedKeysStep: Step {
   private func keys(
     after edit: KeyEdit?, _ context: StepContext
   ) async throws(ForgeError) -> KeysReport {
-    let result = try await context.run(
-      .setKeys(account: context.spec.ssh.login(of: node).user, edit), on: node,
+    try await context.run(
+      KeysRequest(account: context.spec.ssh.login(of: node).user, edit), on: node,
       timeout: context.limits.boot)
-    return try KeysReport(result, on: node.name)
   }
 }

@@ -67,9 +67,7 @@ extension StepContext {
     let isRecorded = blueprint.access.isNetworkRecorded
     let request = FilterRequest(filter, for: node, ssh: spec.ssh, isRecorded: isRecorded)
     for _ in 1...Self.filterAttempts {
-      let result = try await run(
-        .setFilter(request), on: node, timeout: connections.queryTimeout * 2)
-      let report = try report(result, on: node)
+      let report = try await run(request, on: node, timeout: connections.queryTimeout * 2)
       switch report.state {
       case .absent where !(report.isInUse && isRecorded): return report
       case .loaded(let digest) where digest == filter.digest || !isRecorded: return report
@@ -80,21 +78,5 @@ extension StepContext {
       .step, "the packet filter is not in force after it was loaded", on: "\(node.name)",
       next: [.external(.fixNode, "stop whatever replaces the node's iptables rules")],
       disposition: .afterFix, code: .filterUnloaded)
-  }
-
-  private func report(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) -> FilterReport
-  {
-    do throws(ForgeError) {
-      return try FilterReport(result, on: node.name)
-    } catch {
-      guard error.disposition != .retry, !result.succeeded else { throw error }
-      var error = error
-      error.code = error.code ?? .filterFailed
-      error.next = [
-        .run("up", to: "install ipset if its package is missing"),
-        .external(.fixNode, "reinstall ipset and iptables on the node, and run the command again"),
-      ]
-      throw error
-    }
   }
 }

@@ -1,9 +1,7 @@
 import ForgeClusterAccess
-import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
-import ForgePorts
 
 /// A step that gives a running VM its next host key. Its metadata names both keys meanwhile, so
 /// that any operator can verify the node after an interruption.
@@ -16,16 +14,15 @@ struct HostKeyStep: Step {
     }
     let line = HostKey.line(of: next.publicBytes)
     try await context.upload(
-      LocalArtifact(bytes: Array(next.privateText.utf8)), to: HostKeyReport.uploadPath, mode: 0o600,
+      LocalArtifact(bytes: Array(next.privateText.utf8)), to: HostKeyRequest.uploadPath,
+      mode: 0o600,
       on: node)
-    try await context.machines.updateMetadata(of: [node]) { $0.nextHostKey = line }
-    let result = try await context.run(
-      .setHostKey(next.publicLine), on: node, timeout: context.connections.queryTimeout)
-    try HostKeyReport.check(result, on: node.name)
+    try await context.machines.record(.hostKeyOffered(line: line), of: [node])
+    try await context.run(HostKeyRequest(next.publicLine), on: node)
     try await context.proveLogin(to: node, hostKey: next.publicBytes)
-    try await context.machines.updateMetadata(of: [node]) {
-      $0.parts[.hostKey] = line
-      $0.nextHostKey = nil
+    try await context.machines.updateMetadata(of: [node]) { (metadata) throws(ForgeError) in
+      metadata.parts[.hostKey] = line
+      try metadata.apply(.hostKeySettled)
     }
     return .changed("host key \(HostKey.fingerprint(of: next.publicBytes))")
   }

@@ -9,9 +9,8 @@ struct ResolversStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let blueprint = context.blueprint
-    let result = try await context.run(
-      .setResolvers(context.spec.network.guestResolvers), on: node, timeout: context.limits.boot)
-    let report = try ResolversReport(result, on: node.name)
+    let report = try await context.run(
+      ResolversRequest(context.spec.network.guestResolvers), on: node, timeout: context.limits.boot)
     try await context.machines.updateMetadata(of: [node]) { blueprint.record(.resolvers, in: &$0) }
     return .changed(
       "resolvers \(blueprint.resolverList)",

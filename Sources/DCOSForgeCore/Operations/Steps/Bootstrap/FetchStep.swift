@@ -8,9 +8,8 @@ struct FetchStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let url = context.blueprint.wanted.bootstrapURL
-    let result = try await context.run(
-      .fetchServed(url: url), on: node, timeout: context.limits.preflight)
-    let report = try FetchReport(result, url: url, on: node.name)
+    let report = try await context.run(
+      FetchRequest(url: url), on: node, timeout: context.limits.preflight)
     return .unchanged(report.summary)
   }
 }

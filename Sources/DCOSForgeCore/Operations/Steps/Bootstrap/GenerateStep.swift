@@ -36,9 +36,8 @@ struct GenerateStep: Step {
     }
 
     context.progress("dcos_generate_config.sh")
-    let result = try await context.runWithProgress(
-      .generate(request), on: node, timeout: context.limits.generate)
-    let report = try GenerateReport(result, on: node.name)
+    let report = try await context.run(
+      request, on: node, timeout: context.limits.generate, showsProgress: true)
     if let (proof, witness) = running, let output = report.verificationFailure {
       throw ForgeError(
         .refused, "the recovered installer does not reproduce the running configuration",

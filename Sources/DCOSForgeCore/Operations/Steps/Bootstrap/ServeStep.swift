@@ -12,9 +12,8 @@ struct ServeStep: Step {
     if let archive = context.blueprint.wanted.nginxArchive, let path = serving.archive {
       try await context.upload(archive, to: path, mode: 0o644, on: node)
     }
-    let result = try await context.runWithProgress(
-      .serve(serving), on: node, timeout: context.limits.generate)
-    let report = try ServeReport(result, serving, on: node.name)
+    let report = try await context.run(
+      ServeRequest(serving), on: node, timeout: context.limits.generate, showsProgress: true)
     files.set(report.files)
     try await context.machines.record(.installed, of: [node])
     let text = "serving \(context.spec.bootstrapURL)"

@@ -15,9 +15,8 @@ struct VerifyServedStep: Step {
         .configuration, "there is no bootstrap node to install from", on: context.spec.name,
         next: [.edit("set imported.bootstrap_url, or add a node with the role bootstrap")])
     }
-    let result = try await context.run(
-      .inspectServed(url: url), on: master, timeout: context.limits.transfer)
-    files.set(try ServedInstallation(result, url: url, on: master.name).files)
+    let request = ServedInstallationRequest(url: url)
+    files.set(try await context.run(request, on: master, timeout: context.limits.transfer).files)
     return .unchanged("\(context.spec.bootstrapURL) serves the running configuration")
   }
 }

@@ -35,6 +35,10 @@ struct AgentDrain {
   }
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    guard context.id.kind.has(.drainsAgent) else {
+      throw ForgeError(
+        .internalFault, "declares no drain", on: "\(context.id)", disposition: .final)
+    }
     guard let departure = context.drains.departures[agent.name] else {
       return .unchanged("no tasks to end")
     }
@@ -68,11 +72,7 @@ struct AgentDrain {
     let context = context.ignoringStop.limited(to: .seconds(60))
     let notice: String
     do throws(ForgeError) {
-      if withdrawsRecord {
-        try await context.machines.updateMetadata(of: [agent]) { (metadata) throws(ForgeError) in
-          try metadata.endDrain()
-        }
-      }
+      if withdrawsRecord { try await context.machines.record(.takenBack, of: [agent]) }
       let metadata = try await context.machines.findVM(of: agent.name)?.metadata
       // Without a record, the agent was not closed, or an operator has closed it.
       guard metadata?.drain == nil, metadata?.has(.reactivation) != false || !recordsDrain else {
@@ -119,9 +119,9 @@ struct AgentDrain {
       }
     } catch {
       // A drain that Mesos has begun cannot be canceled, and without a leader nothing can be.
-      guard
-        error.category == .interrupted || error.summary.hasPrefix(Self.gaveUp) || withdrawsRecord
-      else { throw error }
+      guard error.category == .interrupted || error.code == .drainGaveUp || withdrawsRecord else {
+        throw error
+      }
       throw await reopening(after: error, context)
     }
     guard let (entry, isClosed) = closing else { return ("not registered with Mesos", false, []) }
@@ -184,13 +184,12 @@ struct AgentDrain {
 
   // MARK: waiting for apps
 
-  private static let gaveUp = "stopped waiting: "
-
   private func abandonment(_ context: StepContext) -> ForgeError? {
     context.drains.ledger.withLock(\.failedAgent).flatMap { $0 == agent.name ? nil : $0 }.map {
       ForgeError(
-        .step, Self.gaveUp + "the run has failed on \($0)", on: "\(agent.name)",
-        next: [.retry("fix that, then run the command again")], disposition: .final)
+        .step, "stopped waiting: the run has failed on \($0)", on: "\(agent.name)",
+        next: [.retry("fix that, then run the command again")], disposition: .final,
+        code: .drainGaveUp)
     }
   }
 
@@ -263,11 +262,11 @@ struct AgentDrain {
 
   private func stopped(_ summary: String, _ observed: String) -> ForgeError {
     ForgeError(
-      .timeout, Self.gaveUp + summary, on: "\(agent.name)", observed: observed,
+      .timeout, "stopped waiting: " + summary, on: "\(agent.name)", observed: observed,
       next: [
         .run("services", to: "see why, and how much room the agents have"),
         .retry("fix that, then run the command again"),
         .retry("if the app may be down, go on", with: "--allow-downtime"),
-      ], disposition: .final)
+      ], disposition: .final, code: .drainGaveUp)
   }
 }

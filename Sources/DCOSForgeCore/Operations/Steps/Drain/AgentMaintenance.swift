@@ -2,7 +2,6 @@ import ForgeClusterAccess
 import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
-import ForgePlanning
 
 /// The closing of an agent to new tasks, and its reopening, by the means that its DC/OS has:
 /// deactivation from 2.0 on, a maintenance window in 1.12 and 1.13, and in 1.11 only a stop of the
@@ -103,9 +102,7 @@ struct AgentMaintenance {
   }
 
   private func change(_ repair: MesosRepair, _ context: StepContext) async throws(ForgeError) {
-    let result = try await context.run(
-      .repairMesos(repair), on: agent, timeout: context.limits.boot)
-    _ = try MaintenanceReport(result, of: "stopping or starting the Mesos agent", on: agent.name)
+    _ = try await context.run(repair, on: agent, timeout: context.limits.boot)
   }
 
   private func transition(

@@ -1,5 +1,3 @@
-import ForgeClusterAccess
-import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -86,8 +84,6 @@ struct AttributesStep: Step {
   ) async throws(ForgeError) {
     var request = AttributeRequest(part, text, role: agent.role)
     request.zone = zone ?? ""
-    let result = try await context.run(
-      .setAttributes(request), on: agent, timeout: context.limits.install)
-    _ = try MaintenanceReport(result, of: "changing the Mesos attributes", on: agent.name)
+    _ = try await context.run(request, on: agent, timeout: context.limits.install)
   }
 }

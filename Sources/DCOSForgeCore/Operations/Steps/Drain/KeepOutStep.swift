@@ -1,4 +1,3 @@
-import ForgeClusterAccess
 import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
@@ -17,7 +16,7 @@ struct KeepOutStep: Step {
     let record = DrainRecord(
       since: earlier?.since ?? now.formatted(Date.ISO8601FormatStyle()),
       reason: reason ?? earlier?.reason ?? "", isFinished: false)
-    try await context.machines.updateMetadata(of: [agent]) { $0.drain = record }
+    try await context.machines.record(.keptOut(record), of: [agent])
     let drain = AgentDrain(agent: agent, holdsAgent: true, withdrawsRecord: earlier == nil)
     let outcome = try await drain.run(context)
     var result = outcome
@@ -33,7 +32,7 @@ struct KeepOutStep: Step {
       // A warning says that replicas were not moved, and they outlive the Mesos agent.
       if !outcome.warnings.isEmpty { return result }
     }
-    try await context.machines.updateMetadata(of: [agent]) { $0.drain?.isFinished = true }
+    try await context.machines.record(.emptied, of: [agent])
     return result
   }
 

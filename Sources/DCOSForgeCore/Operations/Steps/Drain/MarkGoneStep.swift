@@ -1,6 +1,5 @@
 import ForgeClusterAccess
 import ForgeDCOS
-import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning

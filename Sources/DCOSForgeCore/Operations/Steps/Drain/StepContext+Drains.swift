@@ -16,14 +16,14 @@ final class SharedDrains: Sendable {
 
   let departures: [NodeName: Departure]
   /// The records of `drain` that the VMs had when the plan was made, which their successors inherit.
-  let records: [NodeName: DrainRecord]
+  let records: [NodeName: VMMetadata]
   let ledger: Locked<DrainLedger>
   fileprivate let isScheduling = Locked(false)
   private let listing = Locked(Listing())
 
   init(_ plan: Plan, _ request: Request) {
     departures = plan.departures
-    records = plan.drainRecords
+    records = plan.drainedAgents
     ledger = Locked(DrainLedger(plan.apps, allowsDowntime: request.allowsDowntime))
   }
 
@@ -131,7 +131,7 @@ extension StepContext {
             + "\(dcosforge: ["drain", agent.name])")
       } else {
         if !isClosed { try await maintenance.hold(self) }
-        try await machines.updateMetadata(of: [agent]) { $0.drain?.isFinished = true }
+        try await machines.record(.emptied, of: [agent])
       }
     }
     let schedule =

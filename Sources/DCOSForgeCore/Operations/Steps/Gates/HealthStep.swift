@@ -119,7 +119,8 @@ struct HealthStep: Step {
         check.unit.map(failed.contains) == true, let spec = context.spec.node(node.node)
       else { continue }
       reruns[node.node, default: 0] += 1
-      _ = try? await context.run(.rerunUnits(failed), on: spec, timeout: context.limits.answer)
+      _ = try? await context.run(
+        RerunUnitsRequest(failed), on: spec, timeout: context.limits.answer)
     }
   }
 

@@ -1,4 +1,3 @@
-import ForgeClusterAccess
 import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
@@ -17,7 +16,7 @@ struct InstallStep: Step {
     // Nothing else keeps tasks off a drained agent from its first second. One that has kept its
     // data disks must register, so that its volumes can be checked.
     if !context.spec.dcos.version.honorsMaintenance, context.drains.records[node.name] != nil,
-      try await !context.machines.vm(of: node).metadata.isReimaging
+      try await !context.machines.vm(of: node).metadata.isWipingSystemDisk
     {
       try await AgentMaintenance(agent: node).hold(context)
     }
@@ -25,9 +24,8 @@ struct InstallStep: Step {
     // 2.2 is when ZooKeeper listens.
     context.prompter.reset(node.name)
     context.promptMasters(and: [node])
-    let result = try await context.runWithProgress(
-      .install(installation), on: node, timeout: context.limits.install)
-    let report = try InstallReport(result, for: installation, on: node.name)
+    let report = try await context.run(
+      InstallRequest(installation), on: node, timeout: context.limits.install, showsProgress: true)
     return report.changed ? .changed(report.summary) : .unchanged(report.summary)
   }
 }

@@ -10,9 +10,8 @@ struct PreflightStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let installation = Installation(of: node, files: try files.get(), context)
-    let result = try await context.run(
-      .preflight(installation), on: node, timeout: context.limits.preflight)
-    let report = try PreflightReport(result, for: installation, on: node.name)
+    let report = try await context.run(
+      PreflightRequest(installation), on: node, timeout: context.limits.preflight)
     let failures = report.failures
     guard failures.isEmpty else {
       var error = ForgeError(

@@ -30,8 +30,7 @@ extension StepContext {
   func stagePackages(_ files: ServedFiles, on node: NodeSpec) async throws(ForgeError)
     -> StageReport
   {
-    let task = NodeTask.stagePackages(url: blueprint.wanted.bootstrapURL, files)
-    return try StageReport(
-      try await runWithProgress(task, on: node, timeout: limits.install), on: node.name)
+    let task = StageRequest(url: blueprint.wanted.bootstrapURL, files)
+    return try await run(task, on: node, timeout: limits.install, showsProgress: true)
   }
 }

@@ -9,9 +9,9 @@ struct DisksStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let metadata = try await context.machines.vm(of: node).metadata
     guard metadata.awaitsDiskSetup else { return .unchanged("already set up") }
-    let isReimaged = metadata.isPastCheckpoint
-    var detail = try await setUp(metadata, updatingAgent: !isReimaged, context)
-    if isReimaged {
+    let keepsDataDisks = metadata.isPastCheckpoint
+    var detail = try await setUp(metadata, updatingAgent: !keepsDataDisks, context)
+    if keepsDataDisks {
       let checkpoint = try await AgentCheckpoint(node, context).restore(metadata)
       if node.role.isAgent { detail += "; " + checkpoint }
     }
@@ -31,8 +31,6 @@ struct DisksStep: Step {
     setup.kept = metadata.lifecycle.keptSerials
     setup.updatesAgent = updatingAgent
     setup.replacesLost = metadata.replacesLostDisks
-    let result = try await context.run(
-      .setUpDisks(setup), on: node, timeout: context.limits.prerequisites)
-    return try MaintenanceReport(result, of: "setting up the disks", on: node.name).detail
+    return try await context.run(setup, on: node, timeout: context.limits.prerequisites).detail
   }
 }

@@ -4,7 +4,6 @@ import ForgeEngine
 import ForgeModel
 import ForgePlanning
 import ForgePorts
-import ForgeSupport
 
 /// A step that creates a node's VM, or starts the existing one.
 struct MachineStep: Step {
@@ -18,7 +17,7 @@ struct MachineStep: Step {
     let machines = context.machines
     var domain = try await machines.definition(of: node)
     domain.metadata = reinstalling ?? domain.metadata
-    domain.metadata.drain = context.drains.records[node.name]
+    domain.metadata.inherit(from: context.drains.records[node.name], keeping: .none)
     let domains = try await machines.inventory.domains(of: node.name)
     let transition = context.blueprint.transition(node, among: domains)
     switch transition {
@@ -35,7 +34,7 @@ struct MachineStep: Step {
       let isInPlace =
         record.uuid == domain.uuid && record.hypervisor == machines.placement[node.name]
       let redefinesInPlace = transition.keepsDomainDefined && isInPlace
-      if let metadata = record.metadata, metadata.isReimaging || redefinesInPlace {
+      if let metadata = record.metadata, metadata.isWipingSystemDisk || redefinesInPlace {
         return try await redefine((record, metadata), as: domain, context)
       }
       try await machines.deleteUnfinished(record, of: node)
@@ -137,7 +136,8 @@ struct MachineStep: Step {
   private func redefine(
     _ old: Provisioner.VM, as domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
-    guard old.metadata.lifecycle.reimage != .agreed, !old.record.state.hasLiveMemoryState else {
+    guard old.metadata.lifecycle.systemDiskWipe != .agreed, !old.record.state.hasLiveMemoryState
+    else {
       throw .stalePlan(on: node.name)
     }
     // The hypervisor must not restart a VM whose first boot was interrupted. The `autostart` step
@@ -153,9 +153,8 @@ struct MachineStep: Step {
     let volumes = context.blueprint.volumes(node)
     let chain = old.record.systemDisk?.chain.map(\.fileName) ?? []
     var domain = domain.using(volumes.withLatestSystemDisk(among: chain) ?? volumes)
-    domain.metadata.agentID = old.metadata.agentID
-    domain.metadata.replacedDisk = domain.metadata.replacedDisk ?? old.metadata.replacedDisk
-    if old.metadata.isReimaging {
+    domain.metadata.inherit(from: old.metadata, keeping: .data)
+    if old.metadata.isWipingSystemDisk {
       domain.metadata.lifecycle = old.metadata.lifecycle
       try domain.metadata.apply(.systemDiskReplaced)
       let changes = MachineChange.changes(from: old.metadata, to: domain.metadata)

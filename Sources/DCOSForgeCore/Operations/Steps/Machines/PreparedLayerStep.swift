@@ -77,8 +77,7 @@ struct PreparedLayerStep: Step {
     let hypervisor = try machines.hypervisor(of: node)
     let warnings = isStaged ? try await stage(context) : []
     context.progress("sealing")
-    let result = try await context.run(.seal, on: node, timeout: context.limits.boot)
-    try SealReport.check(result, on: node.name)
+    try await context.run(SealRequest(), on: node, timeout: context.limits.boot)
     await context.connections.close(node.name)
     try await waitForPowerOff(on: hypervisor, context.limited(to: context.limits.boot))
     machines.inventory.invalidate(node.name)

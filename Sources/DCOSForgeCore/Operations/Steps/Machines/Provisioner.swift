@@ -1,6 +1,5 @@
 import ForgeClusterAccess
 import ForgeEngine
-import ForgeLibvirtXML
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning

@@ -85,9 +85,8 @@ struct ReachableStep: Step {
     var end = limit
     return try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(2))) {
       () async throws(ForgeError) -> PollResult<FactsReport> in
-      let result = try await context.run(
-        .facts(request), on: node, timeout: context.deadline.since(context.now))
-      let facts = try FactsReport(result, on: node.name)
+      let facts = try await context.run(
+        request, on: node, timeout: context.deadline.since(context.now))
       let docker = facts.prerequisites.first { $0.needsFix && $0.item == "docker:service" }
       if awaitsDocker, docker == nil {
         awaitsDocker = false
@@ -126,9 +125,8 @@ struct ReachableStep: Step {
         do throws(ForgeError) {
           _ = try await context.connections.connection(
             to: node, timeout: min(context.connections.connectTimeout, end.since(context.now)))
-          let result = try await context.run(
-            .awaitCloudInit, on: node, timeout: context.deadline.since(context.now))
-          let report = try CloudInitReport(result, on: node)
+          let report = try await context.run(
+            CloudInitRequest(for: node), on: node, timeout: context.deadline.since(context.now))
           outcomes += try await context.updateAccess(of: node)
           context.gate.noteAwaited(node.name)
           try await then()

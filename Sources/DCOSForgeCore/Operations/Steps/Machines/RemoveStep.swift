@@ -3,7 +3,6 @@ import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
-import ForgePorts
 import ForgeSupport
 
 /// A step that removes a node's VM, and keeps its disks unless they are in `disks`. Once the VM is
@@ -25,7 +24,7 @@ struct RemoveStep: Step {
       if disks.isEmpty { await flushDisks(of: vm, context) }
       try await context.gate.powerOff(vm.record)
     }
-    try await context.commit.takeHold(of: node.name, context)
+    try await context.commit.store(for: node.name, context)
     var warnings: [String] = []
     let markGone = MarkGoneStep(node: node.name, agents: formerAgents, erasesNow: true)
     // An undo erases first, so that a kill leaves no startable VM whose agent Mesos refuses.

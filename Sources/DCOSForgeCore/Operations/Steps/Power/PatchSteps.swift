@@ -37,7 +37,7 @@ struct FinishPatchStep: Step {
   let nodes: [NodeSpec]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    try await context.machines.updateMetadata(of: nodes) { $0.patch = nil }
+    try await context.machines.record(.patchEnded, of: nodes)
     return .changed("all nodes are done")
   }
 }
@@ -48,10 +48,10 @@ extension StepContext {
     let patch = blueprint.request.patch
     let period = min(forge.began / 1000, wallSeconds)...wallSeconds
     var id = ""
-    try await machines.updateMetadata(of: [node]) {
-      $0.patch =
-        patch.record(in: $0, during: period) ?? patch.record(at: period.upperBound)
-      id = $0.patch?.id ?? ""
+    try await machines.updateMetadata(of: [node]) { (metadata) throws(ForgeError) in
+      let record = patch.record(in: metadata, during: period) ?? patch.record(at: period.upperBound)
+      if let record { try metadata.apply(.patchBegun(record)) }
+      id = record?.id ?? ""
     }
     return try await runCommand(line, as: OperatorProgram(.command, id: id), on: node)
   }
@@ -62,7 +62,7 @@ extension StepContext {
     var command = OperatorCommandLine(line, as: program, on: node, of: spec)
     let report = try await runOnce(program, on: node) { attempt in
       command.attempt = attempt
-      return .runCommand(command)
+      return command
     }
     if let failure = report.failure(of: program.kind, on: node.name) { throw failure }
     return report

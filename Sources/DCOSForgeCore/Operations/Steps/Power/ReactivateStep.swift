@@ -2,7 +2,6 @@ import ForgeClusterAccess
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
-import ForgePorts
 
 /// A step that reopens an agent that a run has drained. `drain --undo` reopens it whoever closed it.
 struct ReactivateStep: Step {
@@ -11,9 +10,7 @@ struct ReactivateStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let metadata = try await context.machines.findVM(of: agent.name)?.metadata
     if case .undoDrain = context.blueprint.request.action {
-      try await context.machines.updateMetadata(of: [agent]) { (metadata) throws(ForgeError) in
-        try metadata.endDrain()
-      }
+      try await context.machines.record(.takenBack, of: [agent])
       let masters = context.spec.nodes(.master)
       var running = masters.count { $0.existing != nil }
       for master in masters
@@ -25,7 +22,7 @@ struct ReactivateStep: Step {
       }
     } else if metadata?.has(.reactivation) == false || metadata?.drain != nil {
       return .unchanged("not drained by a run")
-    } else if let command = await runningCommand(context) {
+    } else if let command = try await runningCommand(metadata, context) {
       var refusal = command.stillRunning(on: agent.name)
       refusal.summary = "stays closed: " + refusal.summary
       throw refusal
@@ -40,11 +37,15 @@ struct ReactivateStep: Step {
   }
 
   /// Returns the command of a `restart` that has outlived its run, and that a reboot is to follow.
-  private func runningCommand(_ context: StepContext) async -> OperatorProgram? {
-    let timeout = context.connections.queryTimeout
-    guard let result = try? await context.run(.listPrograms, on: agent, timeout: timeout) else {
+  private func runningCommand(_ metadata: VMMetadata?, _ context: StepContext)
+    async throws(ForgeError) -> OperatorProgram?
+  {
+    do throws(ForgeError) {
+      return try await context.run(ProgramsRequest(), on: agent).first { $0.kind != .script }
+    } catch {
+      // Without an unfinished `restart --run`, an agent whose SSH is down can still be reopened.
+      guard metadata?.lifecycle.patch?.isDone != false else { throw error }
       return nil
     }
-    return try? OperatorProgram.running(result, on: agent.name).first { $0.kind != .script }
   }
 }

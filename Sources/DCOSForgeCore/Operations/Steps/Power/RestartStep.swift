@@ -75,9 +75,7 @@ struct RestartStep: Step {
     let warnings = outcomes.flatMap(\.warnings) + (try await drain.finish(context))
     _ = try await CheckStep(node: node, timeout: min(Patch.checkTimeout, context.limits.health))
       .run(context)
-    if patch.run != nil {
-      try await context.machines.updateMetadata(of: [node]) { $0.patch?.isDone = true }
-    }
+    if patch.run != nil { try await context.machines.record(.patched, of: [node]) }
     return .changed(outcomes.compactMap(\.change).joined(separator: "; "), warnings: warnings)
   }
 

@@ -23,6 +23,6 @@ extension StepContext {
     guard var drain, let node = spec.node(agent) else { return }
     drain.isFinished = false
     machines.inventory.invalidate(agent)
-    try await machines.updateMetadata(of: [node]) { $0.drain = drain }
+    try await machines.record(.keptOut(drain), of: [node])
   }
 }

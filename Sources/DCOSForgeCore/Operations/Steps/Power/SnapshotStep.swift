@@ -50,9 +50,12 @@ struct SnapshotStep: Step {
         error.next.append(
           error.disposition == .retry ? .resumeRestore(of: label) : .abandonRestore(of: label))
       }
-      if action == .delete, error.observed.contains("Invalid job ID") {
-        error.note = "this libvirt deletes a snapshot of dcosforge 0.1.0 only from stopped VMs"
-        error.next = [.run("stop", to: "stop the cluster first")]
+      // QEMU rejects the ID of the job, which libvirt derives from the snapshot's name.
+      if action == .delete, name.contains(/[^A-Za-z0-9._-]/), error.disposition != .retry,
+        byNode[node.name]?.record.state.isOn == true
+      {
+        error.note = "libvirt may delete a snapshot of dcosforge 0.1.0 only from stopped VMs"
+        error.next.insert(.run("stop", to: "stop the cluster first"), at: 0)
       }
       throw error
     }

@@ -84,10 +84,7 @@ struct StartStep: Step {
     var domain = wanted
     domain.metadata = vm.metadata
     domain.metadata.parts = wanted.metadata.parts
-    for part in [MachinePart.image, .userKey, .hostKey] {
-      domain.metadata.parts[part] = vm.metadata.parts[part]
-    }
-    domain.metadata.preserveLiveSettings(of: vm.metadata)
+    domain.metadata.keepSystemDiskSettings(of: vm.metadata)
     if node.role != .bootstrap { try domain.metadata.apply(.resized) }
     if changes.contains(where: \.needsFileSystemChange) {
       try await context.machines.growDisks(of: domain, for: node, from: vm.metadata)

@@ -9,9 +9,8 @@ struct IPDetectStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let genconf = context.blueprint.wanted.genconf
     let script = genconf.installedDetect ?? genconf.ipDetect
-    let result = try await context.run(
-      .detectIP(script: script), on: node, timeout: context.limits.preflight)
-    let report = try DetectIPReport(result, on: node.name)
+    let report = try await context.run(
+      DetectIPRequest(script), on: node, timeout: context.limits.preflight)
     if let failure = report.failure(of: script, on: node, genconf: context.spec.dcos.genconf) {
       throw failure
     }

@@ -8,9 +8,8 @@ struct PrerequisitesStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let preparation = context.blueprint.preparation(node)
-    let result = try await context.runWithProgress(
-      .prepare(preparation), on: node, timeout: context.limits.prerequisites)
-    let report = try PrepareReport(result, on: node.name)
+    let report = try await context.run(
+      preparation, on: node, timeout: context.limits.prerequisites, showsProgress: true)
     if let failure = report.failure(on: node.name, packages: preparation.packages) { throw failure }
     let fixed = report.items.filter { $0.state == .fixed }
     return fixed.isEmpty

@@ -16,9 +16,8 @@ struct ReachPeersStep: Step {
     }
     let next = [placement.nextAgents[node.name].flatMap(context.spec.node)].compactMap(\.self)
       .filter { !peers.contains($0) }
-    let result = try await context.run(
-      .reachPeers((peers + next).map(\.address)), on: node, timeout: context.limits.preflight)
-    let report = try ReachReport(result, on: node.name)
+    let report = try await context.run(
+      ReachRequest((peers + next).map(\.address)), on: node, timeout: context.limits.preflight)
     if let failure = report.failure(on: node.name, to: peers, mayBeOff: next) { throw failure }
     return .unchanged(
       "reaches \(peers.count.of("node")), also with \(ReachReport.largePacket)-byte packets")

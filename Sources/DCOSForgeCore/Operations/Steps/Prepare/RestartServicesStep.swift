@@ -15,9 +15,7 @@ struct RestartServicesStep: Step {
     let drain =
       node.role.isAgent && due.contains(Preparation.dockerUnit) ? AgentDrain(agent: node) : nil
     var warnings = try await drain?.run(context).warnings ?? []
-    let result = try await context.run(
-      .restartUnits(due), on: node, timeout: context.limits.install)
-    _ = try MaintenanceReport(result, of: "restarting services", on: node.name)
+    _ = try await context.run(RestartUnitsRequest(due), on: node, timeout: context.limits.install)
     if drain != nil { _ = try await ReactivateStep(agent: node).run(context) }
     if let unit = try await staleUnits(context).first {
       throw ForgeError(

@@ -14,7 +14,7 @@ struct ScriptsStep: Step {
       let report = try await context.runOnce(script.program, on: node) { attempt in
         var script = script
         script.attempt = attempt
-        return .runScript(script)
+        return script
       }
       if let failure = report.failure(of: script, on: node.name) { throw failure }
       if report.state == .succeeded { ran.append(script.name) }

@@ -11,13 +11,11 @@ struct TimeStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let settings = context.blueprint.timeSettings(node)
     let timeout = context.limits.timeSync
-    let configured = try await context.run(.configureTime(settings), on: node, timeout: timeout)
-    let changed = try TimeReport(configured, on: node.name).changed
+    let changed = try await context.run(TimeRequest(settings), on: node, timeout: timeout).changed
     let interval = PollInterval.backoff(from: .milliseconds(500), upTo: .seconds(3))
     let source = try await context.forge.poll(until: context.deadline, every: interval) {
       () async throws(ForgeError) -> PollResult<String> in
-      let result = try await context.run(.clock, on: node, timeout: timeout)
-      let clock = try ClockRecord(result, on: node.name)
+      let clock = try await context.run(ClockRequest(), on: node, timeout: timeout)
       let isLocalServer = settings.clientNetwork != nil && clock.source == ClockRecord.local
       if clock.isGood || isLocalServer { return .done(clock.source) }
       context.progress("not synchronized yet (\(clock.source))")

@@ -3,7 +3,6 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
-import ForgeSupport
 
 /// A step that copies a surviving replica of Mesos's replicated log to masters that lost theirs.
 struct CopyReplicatedLogStep: Step {
@@ -45,7 +44,6 @@ extension StepContext {
   fileprivate func repair(
     _ repair: MesosRepair, on node: NodeSpec
   ) async throws(ForgeError) -> String {
-    let result = try await run(.repairMesos(repair), on: node, timeout: deadline.since(now))
-    return try MaintenanceReport(result, of: "repairing Mesos", on: node.name).detail
+    try await run(repair, on: node, timeout: deadline.since(now)).detail
   }
 }

@@ -18,9 +18,12 @@ extension StepContext {
   func repairZooKeeper(_ repair: ZooKeeperRepair, on master: NodeSpec) async throws(ForgeError)
     -> String
   {
-    let result = try await run(.repairZooKeeper(repair), on: master, timeout: limits.quorum)
-    prompter.reset(master.name)
-    let report = try MaintenanceReport(result, of: "repairing ZooKeeper", on: master.name)
+    let report: MaintenanceReport
+    do {
+      // Even a repair that fails may have restarted Exhibitor.
+      defer { prompter.reset(master.name) }
+      report = try await run(repair, on: master, timeout: limits.quorum)
+    }
     try await waitForMasters(
       failure: "ZooKeeper did not start", on: master.name.description, note: report.detail,
       awaiting: []

@@ -15,8 +15,8 @@ struct StepClockStep: Step {
     let hasNoSource = settings.clientNetwork != nil && settings.servers.isEmpty
     _ = try await context.connections.connection(to: node)
     let time = hasNoSource ? context.forge.clock.wallMilliseconds / 1000 : nil
-    let result = try await context.run(
-      .stepClock(to: time), on: node, timeout: context.limits.timeSync)
-    return .changed(try MaintenanceReport(result, of: "stepping the clock", on: node.name).detail)
+    let report = try await context.run(
+      StepClockRequest(to: time), on: node, timeout: context.limits.timeSync)
+    return .changed(report.detail)
   }
 }

@@ -1,9 +1,7 @@
 import ForgeClusterAccess
-import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
-import ForgePorts
 import ForgeSupport
 
 /// A step that repeats the plan's ``VolumeComparison`` once no scheduler can create a volume, and

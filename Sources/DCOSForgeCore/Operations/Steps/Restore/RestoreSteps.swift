@@ -6,21 +6,14 @@ import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
-/// A step that stops a master's services. They stay stopped, even across a reboot, until
-/// ``ResumeServicesStep`` runs.
-struct StopServicesStep: Step {
-  let master: NodeSpec
+/// A step that is one part of the restore script, and reports it as `done`.
+struct RestorePartStep: Step {
+  let part: RestoreRequest.Part
+  let node: NodeSpec
+  let done: String
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    .changed("services stopped" + (try await context.restore(.stop, on: master)))
-  }
-}
-
-struct ReplaceDataStep: Step {
-  let master: NodeSpec
-
-  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    .changed("data replaced" + (try await context.restore(.replace, on: master)))
+    .changed(done + (try await context.restore(part, on: node)))
   }
 }
 
@@ -83,23 +76,6 @@ struct RestoreMesosStep: Step {
   }
 }
 
-/// A step that restarts Bouncer, Admin Router and Calico, which would keep using the replaced data.
-struct RestartClientsStep: Step {
-  let node: NodeSpec
-
-  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    .changed("restarted" + (try await context.restore(.clients, on: node)))
-  }
-}
-
-struct FinishRestoreStep: Step {
-  let master: NodeSpec
-
-  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    .changed("finished" + (try await context.restore(.finish, on: master)))
-  }
-}
-
 extension StepContext {
   var restoration: Restoration {
     if case .restore(let given) = blueprint.request.action {
@@ -122,8 +98,7 @@ extension StepContext {
     do throws(ForgeError) {
       var request = restoration.request(part, on: node, of: spec)
       request.replacesOverlay = replacingOverlay
-      let result = try await run(.restore(request), on: node, timeout: deadline.since(now))
-      return try RestoreReport(result, on: node.name)
+      return try await run(request, on: node, timeout: deadline.since(now))
     } catch {
       throw error.addingAdvice("then repeat this command")
     }

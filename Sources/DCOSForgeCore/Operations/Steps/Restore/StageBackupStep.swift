@@ -19,9 +19,7 @@ struct StageBackupStep: Step {
     if restoration.stores.contains(.zooKeeper) { try await checkQuorumScript(context) }
     let backup = restoration.backup
     let space = restoration.request(.space, on: master, of: context.spec)
-    let result = try await context.run(
-      .restore(space), on: master, timeout: context.connections.queryTimeout)
-    _ = try RestoreReport(result, on: master.name)
+    _ = try await context.run(space, on: master)
     if !space.rebuilds { _ = try await context.report(of: .begin, on: master) }
     try await context.upload(backup.file, to: RestoreRequest.archivePath, mode: 0o600, on: master)
     _ = try await context.report(of: .stage, on: master, replacingOverlay: replacesOverlay)

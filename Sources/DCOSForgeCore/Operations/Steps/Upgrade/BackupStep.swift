@@ -1,12 +1,10 @@
 import ForgeClusterAccess
 import ForgeEngine
-import ForgeHealth
+import ForgeFiles
 import ForgeKeys
 import ForgeModel
-import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
-import ForgeState
 import ForgeSupport
 internal import FoundationEssentials
 

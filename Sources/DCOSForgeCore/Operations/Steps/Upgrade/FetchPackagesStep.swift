@@ -8,9 +8,9 @@ struct FetchPackagesStep: Step {
   let upgrade: NodeUpgrade
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let result = try await context.run(
-      .fetchPackages(try upgrade.request(context)), on: node, timeout: context.limits.transfer)
-    let report = try UpgradeReport(result, on: node.name)
+    let report = try await context.run(
+      FetchPackagesRequest(for: try upgrade.request(context)), on: node,
+      timeout: context.limits.transfer)
     return report.changed ? .changed(report.summary) : .unchanged(report.summary)
   }
 }

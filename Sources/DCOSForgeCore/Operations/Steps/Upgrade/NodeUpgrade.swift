@@ -17,15 +17,12 @@ struct NodeUpgrade: Sendable {
   func apply(
     on node: NodeSpec, showsProgress: Bool, _ context: StepContext
   ) async throws(ForgeError) -> UpgradeReport {
-    let task = NodeTask.upgrade(try request(context))
+    let task = try request(context)
     let timeout = context.limits.install
     context.prompter.reset(node.name)
     context.promptMasters(and: [node])
-    let result =
-      try await showsProgress
-      ? context.runWithProgress(task, on: node, timeout: timeout)
-      : context.run(task, on: node, timeout: timeout)
-    let report = try UpgradeReport(result, on: node.name)
+    let report = try await context.run(
+      task, on: node, timeout: timeout, showsProgress: showsProgress)
     let version = context.spec.dcos.version
     guard report.release == version.description else {
       throw ForgeError(
@@ -45,8 +42,6 @@ struct NodeUpgrade: Sendable {
     var request = try request(context)
     request.part = part
     request.tasks = tasks?.note ?? ""
-    let result = try await context.run(
-      .upgrade(request), on: node, timeout: context.connections.queryTimeout)
-    return try UpgradeReport(result, on: node.name)
+    return try await context.run(request, on: node)
   }
 }

@@ -1,10 +1,10 @@
 import ForgeClusterAccess
+import ForgeFiles
 package import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 import ForgePrograms
 import ForgeSSH
-import ForgeState
 import ForgeSupport
 internal import FoundationEssentials
 internal import Glibc

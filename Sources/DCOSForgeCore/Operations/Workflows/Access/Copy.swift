@@ -1,12 +1,11 @@
 import ForgeClusterAccess
 package import ForgeEngine
+import ForgeFiles
 import ForgeKeys
 package import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 import ForgeSSH
-import ForgeState
-import ForgeSupport
 internal import FoundationEssentials
 internal import SystemPackage
 

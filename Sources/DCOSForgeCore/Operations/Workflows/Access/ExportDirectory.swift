@@ -1,7 +1,7 @@
+import ForgeFiles
 import ForgeKeys
 package import ForgeModel
 package import ForgeNodeProtocol
-import ForgeState
 import ForgeSupport
 import FoundationEssentials
 import Glibc

@@ -35,10 +35,7 @@ package struct KeyListing: Sendable {
     }
     let connections = NodeConnections(spec, keys: keys, shell: context.shell)
     let reports = await connections.visit(spec.nodes) { (node) async throws(ForgeError) in
-      let result = try await connections.run(
-        .setKeys(account: spec.ssh.login(of: node).user, nil), on: node,
-        timeout: connections.queryTimeout)
-      return try KeysReport(result, on: node.name)
+      try await connections.run(KeysRequest(account: spec.ssh.login(of: node).user), on: node)
     }
     let listed = Set(spec.ssh.authorizedKeys.compactMap { AuthorizedKey($0)?.blob })
     let own = ([keys.userPublicLine] + keys.formerUserLines).compactMap { AuthorizedKey($0)?.blob }

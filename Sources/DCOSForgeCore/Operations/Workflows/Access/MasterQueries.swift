@@ -21,9 +21,7 @@ package struct MasterQueries: Sendable {
   }
 
   package func nodes() async throws(ForgeError) -> NodesReport {
-    try await query(.nodes) { (result, node) throws(ForgeError) in
-      try NodesReport(result, on: node, of: spec)
-    }
+    (try await query() as NodesReport).addingMasters(of: spec)
   }
 
   /// Returns the agents that `drain` keeps out of service, as far as libvirt can be asked.
@@ -34,21 +32,9 @@ package struct MasterQueries: Sendable {
     }
   }
 
-  package func services() async throws(ForgeError) -> ServicesReport {
-    try await query(.services) { (result, node) throws(ForgeError) in
-      try ServicesReport(result, on: node)
-    }
-  }
-
-  package func apps() async throws(ForgeError) -> AppsReport {
-    try await query(.apps) { (result, node) throws(ForgeError) in try AppsReport(result, on: node) }
-  }
-
-  package func marathon() async throws(ForgeError) -> MarathonReport {
-    try await query(.marathon) { (result, node) throws(ForgeError) in
-      try MarathonReport(result, on: node)
-    }
-  }
+  package func services() async throws(ForgeError) -> ServicesReport { try await query() }
+  package func apps() async throws(ForgeError) -> AppsReport { try await query() }
+  package func marathon() async throws(ForgeError) -> MarathonReport { try await query() }
 
   package func workloads() async throws(ForgeError) -> Workloads {
     try await connections.closing { () async throws(ForgeError) in
@@ -56,13 +42,10 @@ package struct MasterQueries: Sendable {
     }
   }
 
-  private func query<Response: Sendable>(
-    _ question: ClusterQuery,
-    parse: @escaping @Sendable (CommandResult, NodeSpec) throws(ForgeError) -> Response
-  ) async throws(ForgeError) -> Response {
+  private func query<Response: QueryReport>() async throws(ForgeError) -> Response {
     try await connections.closing { () async throws(ForgeError) in
-      try await MesosClient(spec, connections: connections).firstResponse(
-        to: question, timeout: max(Self.timeout, spec.limits.answer), parse: parse)
+      try await MesosClient(spec, connections: connections)
+        .firstResponse(timeout: max(Self.timeout, spec.limits.answer))
     }
   }
 }

@@ -1,10 +1,10 @@
 import ForgeClusterAccess
 import ForgeDCOS
 package import ForgeEngine
+import ForgeFiles
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
-import ForgeState
 import FoundationEssentials
 
 /// A backup of the masters' data into one archive while the cluster runs.

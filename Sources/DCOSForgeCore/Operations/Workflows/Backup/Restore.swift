@@ -1,11 +1,9 @@
 import ForgeClusterAccess
-import ForgeDCOS
 package import ForgeEngine
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 import ForgePorts
-import ForgeSupport
 
 /// The replacement of all masters' data with that of a backup. A run that was killed can be
 /// repeated.

@@ -20,8 +20,6 @@ package struct AdoptImported: Sendable {
   /// The error, if the files that the last `import` wrote cannot be read for comparison.
   package var unreadableImport: ForgeError?
 
-  private static let drifted = "was changed outside dcosforge, and the files lack that change"
-
   /// Creates the command. Without `genconf`, a node whose configuration was edited is refused.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
@@ -63,7 +61,7 @@ package struct AdoptImported: Sendable {
       } catch {
         var error = error
         error.disposition = .final
-        if error.summary == Self.drifted {
+        if error.code == .changedByHand {
           if let first = firstWith[error.observed] {
             error.observed = "the same as on \(first)"
           } else {
@@ -73,7 +71,7 @@ package struct AdoptImported: Sendable {
         records[node.name] = .failure(error)
       }
       let limit = StepKind.adopt.row.limit(spec.limits)
-      steps.append(PlannedStep(.unplanned(StepID(.adopt, node.name)), reason: reason, limit: limit))
+      steps.append(PlannedStep(.plain(StepID(.adopt, node.name)), reason: reason, limit: limit))
     }
     return Prepared(plan: Plan(steps: steps), records: records)
   }
@@ -169,12 +167,11 @@ package struct AdoptImported: Sendable {
     let missing =
       wanted.map(drift.edits(missingFrom:)) ?? (drift.outdatesRecord ? drift.changes : [])
     guard missing.isEmpty else {
-      throw refusal(
-        node, Self.drifted,
-        missing.map(\.description).joined(separator: "\n"),
-        .edit(
-          "to keep it, \(spec.driftAdvice); \(dcosforge: "plan") shows the way to "
-            + "undo it"))
+      let advice = "to keep it, \(spec.driftAdvice); \(dcosforge: "plan") shows the way to undo it"
+      throw ForgeError(
+        .refused, "was changed outside dcosforge, and the files lack that change",
+        on: "\(node.name)", observed: missing.map(\.description).joined(separator: "\n"),
+        next: [.edit(advice)], code: .changedByHand)
     }
     // Also rewrite the DC/OS configuration recorded on the node if it contains JSON. dcosforge up
     // to commit f3c29dd stored such values in clear text, including secrets.
@@ -190,9 +187,7 @@ package struct AdoptImported: Sendable {
       guard let node = step.id.node.flatMap(spec.node),
         let adoption = try prepared.records[node.name]?.get()
       else { throw ForgeError(.internalFault, "was not inspected", on: "\(step.id)") }
-      let result = try await connections.run(
-        .claim(adoption), on: node, timeout: connections.queryTimeout)
-      if let other = try AuthorizeReport(result, on: node.name).other {
+      if let other = try await connections.run(adoption, on: node).other {
         throw ForgeError(
           .refused, "was adopted through another cluster file meanwhile", on: "\(node.name)",
           observed: other.shortened(to: 200),

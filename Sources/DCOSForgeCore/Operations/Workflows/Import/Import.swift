@@ -145,11 +145,7 @@ package struct Import: Sendable {
     for master in masters where master.description != nil {
       guard let address = master.address else { continue }
       do throws(ForgeError) {
-        let result = try await survey.with(master) {
-          (connection, timeout) async throws(ForgeError) in
-          try await connection.run(.listAgents(at: address), timeout: timeout)
-        }
-        let list = try AgentsReport(result, at: address, on: master.name())
+        let list = try await survey.run(AgentsRequest(at: address), on: master)
         cause = list.source
         guard list.agents != nil || !list.readable.isEmpty else { continue }
         if list.agents == nil { members.warnings.append("\(cause); --inventory adds the rest") }
@@ -234,12 +230,10 @@ package struct Import: Sendable {
   }
 
   private func isServed(at url: String, to master: Candidate) async -> Bool {
-    let result = try? await survey.with(master) { (connection, _) async throws(ForgeError) in
-      // The check whether the original bootstrap node still serves DC/OS has a short timeout,
-      // because it affects only a hint, and a firewall may drop the request.
-      try await connection.run(.inspectServed(url: url), timeout: .seconds(8))
-    }
-    return result.flatMap { try? ServedInstallation($0, url: url, on: master.name()) } != nil
+    // The check whether the original bootstrap node still serves DC/OS has a short timeout,
+    // because it affects only a hint, and a firewall may drop the request.
+    let request = ServedInstallationRequest(url: url)
+    return (try? await survey.run(request, on: master, timeout: .seconds(8))) != nil
   }
 
   /// Returns a master with the most common configuration, preferring `start` in a tie.

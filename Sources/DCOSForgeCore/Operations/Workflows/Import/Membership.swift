@@ -1,7 +1,6 @@
 import ForgeGenconf
 import ForgeModel
 import ForgeNodeProtocol
-import ForgeSupport
 
 /// The machines that are nodes of an imported cluster, with a warning for each one left out. The
 /// cluster's lists of nodes outrank a node's own report, which outranks the operator's inventory.

@@ -66,10 +66,7 @@ struct NodeSurvey: Sendable {
       var attempt = candidate
       attempt.login = login
       do throws(ForgeError) {
-        let result = try await with(attempt) { (connection, timeout) async throws(ForgeError) in
-          try await connection.run(.describe, timeout: timeout)
-        }
-        attempt.reading = .success(try NodeDescription(result, on: login.host))
+        attempt.reading = .success(try await run(DescriptionRequest(), on: attempt))
         return attempt
       } catch {
         var error = error
@@ -80,6 +77,15 @@ struct NodeSurvey: Sendable {
       }
     }
     return first ?? candidate
+  }
+
+  func run<Request: NodeTask>(_ task: Request, on node: Candidate, timeout: Duration? = nil)
+    async throws(ForgeError) -> Request.Report
+  {
+    let result = try await with(node) { (connection, usual) async throws(ForgeError) in
+      try await connection.run(task, timeout: timeout ?? usual)
+    }
+    return try task.report(of: result, on: node.name())
   }
 
   func with<Value: Sendable>(

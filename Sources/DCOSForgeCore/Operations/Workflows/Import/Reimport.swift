@@ -3,8 +3,6 @@ import ForgeGenconf
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
-import ForgeState
-import ForgeSupport
 
 /// The merge of a new import into the files that an earlier import wrote. It takes the masters'
 /// changes, preserves the operator's edits, and removes no node.

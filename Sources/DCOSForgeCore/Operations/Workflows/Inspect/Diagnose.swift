@@ -1,7 +1,6 @@
 import ForgeClusterAccess
 import ForgeDCOS
 package import ForgeEngine
-import ForgeEvents
 package import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
@@ -233,9 +232,8 @@ package struct Diagnose: Sendable {
   private func read(
     _ request: LogRequest, on node: NodeSpec
   ) async throws(ForgeError) -> (entries: [LogEntry], now: Int64) {
-    let result = try await reader.connections.run(
-      .readLogs(request), on: node, timeout: Self.journalTimeout)
-    let (entries, reading) = LogReport.entries(in: result.standardOutput, of: node.name)
+    let (entries, reading) = try await reader.connections.run(
+      request, on: node, timeout: Self.journalTimeout)
     try reading.checkLineLimit()
     return (entries, reading.now ?? 0)
   }

@@ -1,10 +1,9 @@
 import ForgeClusterAccess
+import ForgeFiles
 import ForgeHealth
 import ForgeModel
-import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
-import ForgeState
 import ForgeSupport
 internal import FoundationEssentials
 

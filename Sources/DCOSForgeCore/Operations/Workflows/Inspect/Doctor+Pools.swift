@@ -1,9 +1,7 @@
+import ForgeFiles
 import ForgeHealth
 import ForgeModel
-import ForgeNodeProtocol
 import ForgePlanning
-import ForgeState
-import ForgeSupport
 
 extension Doctor {
   /// Checks that libvirt and QEMU can use the directories of the cluster's pool and data pools.

@@ -1,12 +1,11 @@
 import ForgeDCOS
+import ForgeFiles
 import ForgeGenconf
 package import ForgeHealth
 package import ForgeModel
-import ForgeNodeProtocol
 import ForgePlanning
 package import ForgePorts
 import ForgeRedaction
-import ForgeState
 import ForgeSupport
 
 package struct DoctorCheck: Hashable, Sendable {

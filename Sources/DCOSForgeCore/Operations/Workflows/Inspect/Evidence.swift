@@ -79,7 +79,7 @@ package struct Evidence: Sendable {
       ) {
         () async throws(ForgeError) in
         try await connections.stream(
-          .collectEvidence(request), on: node, timeout: .seconds(EvidenceRequest.seconds + 15)
+          request, on: node, timeout: .seconds(EvidenceRequest.seconds + 15)
         ) { chunk in
           received.withLock { received in
             switch chunk {

@@ -28,9 +28,8 @@ extension Logs {
       var report = AppReport()
       let found = await ask(agents, failures: &report.failures) {
         (agent) async throws(ForgeError) in
-        let result = try await connections.run(
-          .ask(.agentState, at: agent.address), on: agent, timeout: connections.queryTimeout)
-        return try AppExecutor.all(of: app, in: result, on: agent).map { (agent.name, $0) }
+        try await connections.run(QueryRequest<ExecutorsReport>(at: agent.address), on: agent)
+          .executors(of: app).map { (agent.name, $0) }
       }
       let last = found.filter { $0.1.ended != nil }.max { $0.1.ended ?? 0 < $1.1.ended ?? 0 }
       let chosen = (last.map { [$0] } ?? []) + found.filter { $0.1.ended == nil }
@@ -44,9 +43,7 @@ extension Logs {
         (agent) async throws(ForgeError) in
         let request = TaskOutputRequest(
           executors[agent.name] ?? [], lines: lines, room: Self.keptLimit / hosts.count)
-        let result = try await connections.run(
-          .readTaskOutput(request), on: agent, timeout: connections.queryTimeout)
-        return try TaskOutput.all(of: request, in: result, on: agent.name)
+        return try await connections.run(request, on: agent)
       }
       let ended = Set(last?.1.tasks ?? [])
       report.outputs =

@@ -87,7 +87,7 @@ extension Logs {
       let began = clock.now
       do throws(ForgeError) {
         _ = try await connections.stream(
-          .readLogs(request), on: node, timeout: .seconds(LogRequest.followSeconds + 60)
+          request, on: node, timeout: .seconds(LogRequest.followSeconds + 60)
         ) { (chunk) async throws(ForgeError) in
           guard case .standardOutput(let bytes) = chunk else { return }
           let entries = exchange.feed(bytes)

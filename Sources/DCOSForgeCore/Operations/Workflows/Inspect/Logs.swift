@@ -1,7 +1,6 @@
 import ForgeClusterAccess
 package import ForgeDCOS
 package import ForgeEngine
-import ForgeEvents
 package import ForgeModel
 package import ForgeNodeProtocol
 import ForgePorts
@@ -130,7 +129,7 @@ package struct Logs: Sendable {
     request.isThisBootOnly = query.isThisBootOnly
     let incoming = Locked(IncomingLogs(node.name, container: units.container, room: room))
     let status = try await connections.stream(
-      .readLogs(request), on: node, timeout: .seconds(2 * LogRequest.readSeconds + 10)
+      request, on: node, timeout: .seconds(2 * LogRequest.readSeconds + 10)
     ) { (chunk) throws(ForgeError) in
       try incoming.withLock { (logs) throws(ForgeError) in try logs.take(chunk) }
     }

@@ -57,8 +57,8 @@ package struct Trial: Sendable {
       domains += found
     }
     for (_, metadata) in ClusterIdentity(spec).owned(among: domains)
-    where metadata.pendingSnapshotRestore != nil || metadata.isReimaging {
-      let work = metadata.isReimaging ? "reimage" : "restore"
+    where metadata.pendingSnapshotRestore != nil || metadata.isWipingSystemDisk {
+      let work = metadata.isWipingSystemDisk ? "reimage" : "restore"
       return "a \(work) is pending on \(metadata.node)"
     }
     return health.verdict == .down ? "the cluster is down" : nil

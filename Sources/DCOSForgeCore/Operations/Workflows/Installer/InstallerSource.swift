@@ -37,9 +37,7 @@ struct InstallerSource: Sendable {
     }
     try Self.refuseUpgrade(chosen == nil ? found : [(node, own)], of: spec)
     self.node = node
-    build = try DCOSBuild(
-      try await connections.run(.readPackages(.build), on: node, timeout: connections.queryTimeout),
-      on: node.name)
+    build = try await connections.run(BuildRequest(), on: node)
     let ids = build.packages
     func inactive(on own: NodeDescription) -> [PackageID] {
       let active = Set(

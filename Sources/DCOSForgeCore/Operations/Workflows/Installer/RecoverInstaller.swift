@@ -1,10 +1,10 @@
 import ForgeClusterAccess
 import ForgeDCOS
 import ForgeEvents
+import ForgeFiles
 package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
-import ForgeState
 import ForgeSupport
 
 /// The recovery of `dcos_generate_config.sh` from a running node's packages. It changes no node.
@@ -84,9 +84,7 @@ package struct RecoverInstaller: Sendable {
     for id in ids {
       progress("comparing package \(packages.count + 1) of \(ids.count) on \(names)", 0, 0)
       let results = await connections.onEach(nodes) { (node) async throws(ForgeError) in
-        let result = try await connections.run(
-          .readPackages(.files(id)), on: node, timeout: spec.limits.transfer)
-        return try PackageListing(result, of: id, on: node.name)
+        try await connections.run(ListingRequest(of: id), on: node, timeout: spec.limits.transfer)
       }
       var listings: [PackageListing] = []
       for node in nodes {
@@ -175,7 +173,7 @@ package struct RecoverInstaller: Sendable {
   ) async throws(ForgeError) {
     let errorBytes = Locked<[UInt8]>([])
     let status = try await connections.stream(
-      .readPackages(package.archive), on: node, timeout: spec.limits.transfer
+      package.archive, on: node, timeout: spec.limits.transfer
     ) { (chunk) async throws(ForgeError) in
       switch chunk {
       case .standardOutput(let bytes): try await write(bytes)
@@ -184,8 +182,6 @@ package struct RecoverInstaller: Sendable {
     }
     let errorOutput = errorBytes.withLock { String(decoding: $0, as: UTF8.self) }
     let result = CommandResult(status: status, standardOutput: "", standardError: errorOutput)
-    guard result.succeeded else {
-      throw NodeReport.failure(result, of: "reading \(package.id)", on: node.name.description)
-    }
+    try package.archive.report(of: result, on: node.name)
   }
 }

@@ -1,11 +1,11 @@
 import ForgeClusterAccess
 package import ForgeEngine
+package import ForgeFiles
 package import ForgeKeys
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 import ForgePorts
-package import ForgeState
 import ForgeSupport
 
 /// The `adopt` command, which fills a state directory from the VMs' metadata and the nodes.
@@ -58,7 +58,7 @@ package struct Adopt: Sendable {
     var vouchedFingerprint: String?
 
     var isIncomplete: Bool { record.disposableDiskReason != nil }
-    var nextHostKey: [UInt8]? { metadata.nextHostKey.flatMap(HostKey.publicKey) }
+    var nextHostKey: [UInt8]? { metadata.lifecycle.nextHostKey.flatMap(HostKey.publicKey) }
     var fingerprint: String { hostKey.map(HostKey.fingerprint(of:)) ?? "unknown" }
 
     var adoptionReason: String? {
@@ -139,7 +139,7 @@ package struct Adopt: Sendable {
     reasons += kept.keys.sorted().map { ($0, "its kept disks are of another generation") }
     let steps = reasons.map { name, reason in
       PlannedStep(
-        .unplanned(StepID(.adopt, name)), reason: reason,
+        .plain(StepID(.adopt, name)), reason: reason,
         limit: StepKind.adopt.row.limit(spec.limits))
     }
     let plan = Plan(steps: steps, warnings: warnings(identity, domains, keys))
@@ -303,7 +303,7 @@ package struct Adopt: Sendable {
       // The generation is restored in the state directory, because it is part of the names of the
       // data disks.
       try stateDirectory.advanceGenerations(past: [
-        name: machine.metadata.generation - (machine.metadata.isReimaging ? 1 : 0)
+        name: machine.metadata.generation - (machine.metadata.isWipingSystemDisk ? 1 : 0)
       ])
       return .changed("VM creation was interrupted: \(dcosforge: "up") will recreate it")
     }
@@ -321,7 +321,7 @@ package struct Adopt: Sendable {
         if key.publicKey != machine.hostKey {
           machine.hostKey = key.publicKey
           machine.metadata.parts[.hostKey] = HostKey.line(of: key.publicKey)
-          machine.metadata.nextHostKey = nil
+          try machine.metadata.apply(.hostKeySettled)
           try await record(machine.metadata, of: machine)
         }
         try stateDirectory.adopt(key, of: name, generation: machine.metadata.generation)
@@ -385,13 +385,11 @@ package struct Adopt: Sendable {
     _ line: String, on node: NodeSpec, claim: String?, _ connections: NodeConnections
   ) async throws(ForgeError) -> (AuthorizeReport, before: KeysReport) {
     let account = spec.ssh.login(of: node).user
-    let listing = try await connections.run(
-      .setKeys(account: account, nil), on: node, timeout: Self.taskTimeout)
-    let found = try KeysReport(listing, on: node.name)
+    let found = try await connections.run(
+      KeysRequest(account: account), on: node, timeout: Self.taskTimeout)
     let lines = found.lines(forUserKey: line, identity: identityKey?.fingerprint)
-    let result = try await connections.run(
-      .authorize(key: lines, account: account, claim: claim), on: node, timeout: Self.taskTimeout)
-    return (try AuthorizeReport(result, on: node.name), found)
+    let request = AuthorizeRequest(key: lines, account: account, claim: claim)
+    return (try await connections.run(request, on: node, timeout: Self.taskTimeout), found)
   }
 
   private func record(_ metadata: VMMetadata, of machine: Machine) async throws(ForgeError) {

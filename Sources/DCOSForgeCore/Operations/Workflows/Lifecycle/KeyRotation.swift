@@ -1,9 +1,9 @@
 package import ForgeEngine
+package import ForgeFiles
 import ForgeKeys
 package import ForgeModel
 import ForgePlanning
 package import ForgePorts
-package import ForgeState
 
 /// The `keys rotate` command. The state directory gets its new keys first and keeps the old ones,
 /// so that it can log in to every node wherever the run ends.
@@ -30,7 +30,7 @@ package struct KeyRotation: Sendable {
     let (confirmed, consent) = try await PlanRunner(context, delegate).confirm(prepare(context))
     try await settleHostKeys()
     try stateDirectory.replaceUserKey(comment: stateDirectory.readKeys(for: spec).user.comment)
-    for case .hostKey(let node) in confirmed.plan.steps.map(\.action) {
+    for node in confirmed.plan.steps.filter({ $0.id.kind == .hostKey }).compactMap(\.id.node) {
       try stateDirectory.prepareNextHostKey(of: node)
     }
     try writeKnownHosts()

@@ -178,7 +178,7 @@ struct PlanRunner: Sendable {
     after report: RunReport, of prepared: PreparedRun, show: @Sendable (Plan) -> Void
   ) async -> [StepRecord] {
     let draining = report.records.filter {
-      [.drain, .reimage].contains($0.step.id.kind) && $0.failure == nil
+      [.drain, .systemDiskWipe].contains($0.step.id.kind) && $0.failure == nil
     }
     guard report.status != .success, !draining.isEmpty, !Task.isCancelled,
       let domains = try? await context.hypervisors.domains()
@@ -249,8 +249,7 @@ struct PlanRunner: Sendable {
       if plan.refusals.count > 1 { delegate.showRefusals(of: plan) }
       return refusal
     }
-    let kinds = command.kinds
-    if let step = plan.steps.first(where: { !kinds.contains($0.id.kind) }) {
+    if let step = plan.steps.first(where: { !command.canRunStep($0.id.kind) }) {
       return ForgeError(
         .internalFault, "is not a step of \(command.rawValue)", on: step.id.description,
         disposition: .final)

@@ -5,7 +5,6 @@ import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
-import ForgePorts
 import ForgeRedaction
 
 extension Repair {
@@ -206,7 +205,7 @@ extension Repair {
   private func epochProblems(on torn: [NodeName]) async -> [Problem]? {
     var problems: [Problem] = []
     for master in torn.compactMap(wanted.spec.node) {
-      let files = await inspect(master, with: .repairZooKeeper(.inspectEpochs)) ?? ""
+      let files = await inspect(master, with: ZooKeeperRepair.inspectEpochs) ?? ""
       let seen = "ZooKeeper cannot load its data" + (files.isEmpty ? "" : "; torn: \(files)")
       problems.append(
         Problem(.zooKeeperData, on: master.name, seen: seen, files.isEmpty ? .byHand : .repairEpoch)
@@ -215,11 +214,12 @@ extension Repair {
     return problems.contains { $0.resolution == .repairEpoch } ? problems : nil
   }
 
-  private func inspect(_ node: NodeSpec, with task: NodeTask) async -> String? {
+  private func inspect(_ node: NodeSpec, with task: some NodeTask<MaintenanceReport>) async
+    -> String?
+  {
     let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
     return try? await connections.closing { () async throws(ForgeError) in
-      let result = try await connections.run(task, on: node, timeout: connections.queryTimeout)
-      return try MaintenanceReport(result, of: "inspecting the node", on: node.name).detail
+      try await connections.run(task, on: node).detail
     }
   }
 
@@ -289,7 +289,7 @@ extension Repair {
     func byHand(_ reason: String, _ remedy: Remedy) -> Problem {
       Problem(kind, on: agent.name, seen: "\(fault.title); \(reason)", .byHand, next: [remedy])
     }
-    let findings = await inspect(agent, with: .repairMesos(.inspectAgent))
+    let findings = await inspect(agent, with: MesosRepair.inspectAgent)
     guard let findings else { return byHand("its tasks cannot be listed", .retry()) }
     if findings.contains("tasks") {
       return byHand(

@@ -1,4 +1,3 @@
-import ForgeClusterAccess
 package import ForgeEngine
 import ForgeHealth
 package import ForgeModel

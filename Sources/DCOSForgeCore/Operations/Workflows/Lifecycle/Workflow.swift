@@ -35,14 +35,14 @@ package struct Workflow: Sendable {
   package func run(delegate: some RunDelegate) async throws -> RunReport {
     let runner = PlanRunner(context, delegate)
     var (prepared, consent) = try await confirmedPlan(runner, delegate)
-    // Most requests are one part, but an undo ends with an `up`, and a reimage
-    // takes one agent at a time.
+    // Most requests are one part, but an undo ends with an `up`, and a system disk wipe takes one
+    // agent at a time.
     let agreed = prepared.plan
     let vms = prepared.blueprint.identity.owned(among: prepared.observed.domains)
     var parts = request.parts(of: agreed, vms: vms.map(\.metadata))[...]
     defer {
-      if case let agents = parts.flatMap(\.reimaging), let next = agents.first {
-        delegate.showResumption(.reimage(agents, to: "continue from \(next)"))
+      if case let agents = parts.flatMap(\.keepingDataDisks), let next = agents.first {
+        delegate.showResumption(.systemDiskWipe(agents, to: "continue from \(next)"))
       }
     }
     var report = RunReport(plan: agreed)

@@ -1,6 +1,4 @@
 import ForgeDCOS
-import ForgeModel
-import ForgeSupport
 
 /// Checks for values that break the files into which DC/OS inserts them without escaping. The
 /// sources are gen/dcos-config.yaml, gen/dcos-services.yaml and gen/build_deploy/bash.py of

@@ -1,7 +1,6 @@
 package import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
-import ForgeSupport
 
 package struct ClusterHealth: Hashable, Sendable {
   package enum Verdict: String, Sendable {

@@ -1,7 +1,6 @@
 import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
-import ForgeSupport
 
 /// The quorums and leaders of ZooKeeper and Mesos, as seen from all masters together. Only their
 /// own responses count, so neither other checks nor ignored checks can affect the result.

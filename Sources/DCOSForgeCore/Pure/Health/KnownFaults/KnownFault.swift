@@ -46,8 +46,7 @@ package struct KnownFault: Sendable {
       }
     }
 
-    /// The sign in words, such as `libvirt says "…"`. Keep the wording stable, because scripts
-    /// parse it in the output of `explain -o json`.
+    /// The sign in words, such as `libvirt says "…"`.
     package var description: String {
       let words = texts.map { "\"\($0)\"" }.joined(separator: " or ")
       return switch place {

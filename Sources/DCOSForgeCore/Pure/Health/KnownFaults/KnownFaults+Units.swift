@@ -1,4 +1,3 @@
-import ForgeDCOS
 import ForgeModel
 
 /// The known faults of a systemd unit that is down.

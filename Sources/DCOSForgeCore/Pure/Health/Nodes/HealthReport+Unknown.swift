@@ -1,6 +1,5 @@
 import ForgeModel
 import ForgeNodeProtocol
-import ForgeSupport
 
 /// The distinction between an inconclusive probe and a failed service.
 extension HealthReport {

@@ -1,6 +1,5 @@
 import ForgeModel
 import ForgeNodeProtocol
-import ForgeSupport
 
 /// The result of DC/OS's own node checks. The runner's exit status is that of the worst check: 0
 /// for passed, 1 for a warning, 2 for failed and 3 for unknown. It is also 1 if the runner cannot

@@ -63,7 +63,7 @@ extension Remedy {
     .run(["wipe", nodes, "--undo"], to: purpose, erasing: "")
   }
 
-  package static func reimage(
+  package static func systemDiskWipe(
     _ agents: some CommandArgument, to purpose: String = "reimage it and keep its data disks"
   ) -> Remedy {
     .run(["wipe", agents, "--keep-data-disks"], to: purpose, erasing: "the system disk")
@@ -73,7 +73,7 @@ extension Remedy {
     .run(["logs", node, "--component", component], to: "find the cause")
   }
 
-  package static func reimageWithoutCheckpoint(_ agent: NodeName) -> Remedy {
+  package static func wipeWithoutCheckpoint(_ agent: NodeName) -> Remedy {
     .run(
       ["wipe", agent, "--keep-data-disks", "--force"],
       to: "if it is beyond repair, keep only the files on its data disks",
@@ -102,6 +102,6 @@ extension [Remedy] {
   /// Inserts `wipe --keep-data-disks` before each full wipe of an agent VM with data disks.
   package func keepingDataDisks(of node: NodeSpec) -> [Remedy] {
     guard node.role.isAgent, node.existing == nil, !node.size.dataDisks.isEmpty else { return self }
-    return flatMap { $0 == .wipe("\(node.name)") ? [.reimage("\(node.name)"), $0] : [$0] }
+    return flatMap { $0 == .wipe("\(node.name)") ? [.systemDiskWipe("\(node.name)"), $0] : [$0] }
   }
 }

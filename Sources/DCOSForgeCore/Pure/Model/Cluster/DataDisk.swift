@@ -1,5 +1,3 @@
-import ForgeSupport
-
 /// A disk of a VM besides its system disk, identified by its mount point.
 package struct DataDisk: Hashable, Sendable {
   package enum FileSystem: String, CaseIterable, Sendable {

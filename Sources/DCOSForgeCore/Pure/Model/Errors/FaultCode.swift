@@ -132,7 +132,9 @@ package enum FaultCode: String, CaseIterable, Sendable {
 
   // These codes have no entry in the catalog of known faults.
   case backupCorrupt = "backup-corrupt"
+  case changedByHand = "changed-by-hand"
   case databaseDown = "database-down"
+  case drainGaveUp = "drain-gave-up"
   case hostKeyUnknown = "host-key-unknown"
   case isDirectory = "is-directory"
   case openPermissions = "open-permissions"

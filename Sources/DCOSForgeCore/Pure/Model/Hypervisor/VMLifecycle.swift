@@ -19,8 +19,9 @@ package struct VMLifecycle: Hashable, Sendable {
 
   /// The stages in which a node gets a new system disk and keeps its data disks and generation, as
   /// with `wipe --keep-data-disks`. Any `up` continues from the stage that it finds, but needs
-  /// consent while the old system disk exists. Until then, `wipe --undo` cancels the reimage.
-  package enum Reimage: Sendable {
+  /// consent while the old system disk exists. Until then, `wipe --undo` cancels the system disk
+  /// wipe.
+  package enum SystemDiskWipe: Sendable {
     /// The old system disk is intact, and the agent's checkpoint has yet to be saved from it.
     case agreed
     /// The checkpoint is in the pool or was given up. The old system disk may or may not exist.
@@ -70,7 +71,7 @@ package struct VMLifecycle: Hashable, Sendable {
   }
 
   package private(set) var setup: Setup
-  package private(set) var reimage: Reimage?
+  package private(set) var systemDiskWipe: SystemDiskWipe?
   /// A replacement may lie over any other work, which its cancellation uncovers.
   package private(set) var replacement: Replacement?
   package private(set) var disks: DiskWork?
@@ -83,22 +84,26 @@ package struct VMLifecycle: Hashable, Sendable {
   /// The snapshot that an unfinished restore has yet to revert the VM to. The revert clears it,
   /// because the metadata that was saved with the snapshot replaces the current metadata.
   package private(set) var awaitedSnapshot: String?
+  package private(set) var drain: DrainRecord?
+  package private(set) var patch: PatchRecord?
+  /// The line of a host key that the node may already present in place of the recorded one.
+  package private(set) var nextHostKey: String?
 
   /// The lifecycle of a VM on which no work is pending.
   package init() { setup = .installed }
 
   /// Creates a stored lifecycle, or returns nil if no run can leave this combination.
   package init?(
-    _ setup: Setup, reimage: Reimage? = nil, replacement: Replacement? = nil,
+    _ setup: Setup, systemDiskWipe: SystemDiskWipe? = nil, replacement: Replacement? = nil,
     disks: DiskWork? = nil, marks: Set<Mark> = [], keptSerials: [String] = [],
     volumeOwners: [String]? = nil, awaitedSnapshot: String? = nil
   ) {
     // A builder is deleted without a question, so it must never have a node's data.
-    if setup == .buildingLayer, reimage != nil || disks == .replaceLost { return nil }
-    let hasWork = reimage != nil || replacement != nil || disks != nil
+    if setup == .buildingLayer, systemDiskWipe != nil || disks == .replaceLost { return nil }
+    let hasWork = systemDiskWipe != nil || replacement != nil || disks != nil
     if setup == .superseded, hasWork || !marks.isSubset(of: [.quorum]) { return nil }
     self.setup = setup
-    self.reimage = reimage
+    self.systemDiskWipe = systemDiskWipe
     self.replacement = replacement
     self.disks = disks
     self.marks = marks
@@ -120,7 +125,7 @@ package struct VMLifecycle: Hashable, Sendable {
   /// A VM with a new system disk beside data disks that have outlived the old one.
   package init(keeping serials: [String], replacesLostDisks: Bool, awaitsQuorum: Bool) {
     setup = .firstBoot
-    reimage = .recovering
+    systemDiskWipe = .recovering
     disks = replacesLostDisks ? .replaceLost : .setUp
     keptSerials = serials
     if awaitsQuorum { marks.insert(.quorum) }
@@ -136,8 +141,8 @@ package struct VMLifecycle: Hashable, Sendable {
     setup = former?.replacement != nil && former?.setup == .installed ? .installed : .installing
     marks = former?.marks.intersection([.blank, .gone]) ?? [.verification]
     if awaitsQuorum { marks.insert(.quorum) }
-    let interrupted = former?.reimage == nil ? nil : former
-    reimage = interrupted?.reimage
+    let interrupted = former?.systemDiskWipe == nil ? nil : former
+    systemDiskWipe = interrupted?.systemDiskWipe
     keptSerials = serials ?? interrupted?.keptSerials ?? []
     let hasWork = !node.size.dataDisks.isEmpty || interrupted?.disks != nil
     disks = serials != nil ? .replaceLost : hasWork ? .setUp : nil
@@ -152,12 +157,19 @@ package struct VMLifecycle: Hashable, Sendable {
     case healthy
     case resized, rejoined, disksGrown, disksSetUp
     case drained, reactivated, markedGone
+    /// The operator's `drain`, which is finished once the agent is emptied, until it is taken back.
+    case keptOut(DrainRecord)
+    case emptied, takenBack
+    case patchBegun(PatchRecord)
+    case patched, patchEnded
+    case hostKeyOffered(line: String)
+    case hostKeySettled
     case volumesListed(owners: [String])
     case replacementAgreed(Replacement, volumeOwners: [String]?)
     case replacementCanceled
-    case reimageAgreed(dataDisks: [String], savesCheckpoint: Bool)
+    case systemDiskWipeAgreed(dataDisks: [String], savesCheckpoint: Bool)
     case checkpointSaved, systemDiskReplaced, recovered
-    case checkpointDiscarded, reimageCanceled
+    case checkpointDiscarded, systemDiskWipeCanceled
     case restoreBegun(snapshot: String)
     case restoreAbandoned(snapshot: String)
     case superseded
@@ -187,43 +199,53 @@ package struct VMLifecycle: Hashable, Sendable {
     case .drained: next.marks.insert(.reactivation)
     case .reactivated: next.marks.remove(.reactivation)
     case .markedGone: next.marks = marks.union([.gone]).subtracting([.reactivation])
+    case .keptOut(let record): next.drain = record
+    case .emptied: next.drain?.isFinished = true
+    case .takenBack: (next.drain, next.marks) = (nil, marks.union([.reactivation]))
+    case .patchBegun(let record): next.patch = record
+    case .patched: next.patch?.isDone = true
+    case .patchEnded: next.patch = nil
+    case .hostKeyOffered(let line): next.nextHostKey = line
+    case .hostKeySettled: next.nextHostKey = nil
     case .volumesListed(let owners): next.volumeOwners = owners
     case .replacementAgreed(let replacement, let owners):
       next.replacement = replacement
       next.volumeOwners = owners ?? volumeOwners
     case .replacementCanceled: (next.replacement, next.volumeOwners) = (nil, nil)
-    case .reimageAgreed(let dataDisks, let savesCheckpoint):
+    case .systemDiskWipeAgreed(let dataDisks, let savesCheckpoint):
       (next.replacement, next.volumeOwners) = (nil, nil)
-      next.reimage = savesCheckpoint && reimage != .erasing ? .agreed : .erasing
+      next.systemDiskWipe = savesCheckpoint && systemDiskWipe != .erasing ? .agreed : .erasing
       if disks == nil { next.keptSerials = dataDisks }
-    case .checkpointSaved: next.reimage = .erasing
+    case .checkpointSaved: next.systemDiskWipe = .erasing
     case .systemDiskReplaced:
-      (next.setup, next.reimage, next.disks) = (.firstBoot, .recovering, disks ?? .setUp)
+      (next.setup, next.systemDiskWipe, next.disks) = (.firstBoot, .recovering, disks ?? .setUp)
       (next.replacement, next.volumeOwners, next.awaitedSnapshot) = (nil, nil, nil)
+      (next.patch, next.nextHostKey) = (nil, nil)
       next.marks.formIntersection([.blank, .quorum, .rejoin])
-    case .recovered, .reimageCanceled: next.reimage = nil
-    case .checkpointDiscarded: if reimage == .erasing { next.reimage = .agreed }
+    case .recovered, .systemDiskWipeCanceled: next.systemDiskWipe = nil
+    case .checkpointDiscarded: if systemDiskWipe == .erasing { next.systemDiskWipe = .agreed }
     case .restoreBegun(let snapshot): next.awaitedSnapshot = snapshot
     case .restoreAbandoned(let snapshot):
       if awaitedSnapshot == snapshot { next.awaitedSnapshot = nil }
     case .superseded:
-      (next.setup, next.reimage, next.replacement, next.disks) = (.superseded, nil, nil, nil)
+      (next.setup, next.systemDiskWipe, next.replacement, next.disks) = (.superseded, nil, nil, nil)
+      (next.drain, next.patch, next.nextHostKey) = (nil, nil, nil)
       next.marks.formIntersection([.quorum])
     }
-    if next.disks == nil, next.reimage == nil { next.keptSerials = [] }
+    if next.disks == nil, next.systemDiskWipe == nil { next.keptSerials = [] }
     return next
   }
 
   private func allows(_ event: Event) -> Bool {
     guard setup != .superseded else { return event == .superseded }
     return switch event {
-    case .loggedIn, .installerStarted, .installed, .reimageAgreed: setup != .buildingLayer
+    case .loggedIn, .installerStarted, .installed, .systemDiskWipeAgreed: setup != .buildingLayer
     case .superseded: setup > .firstBoot
-    case .checkpointSaved: reimage == .agreed || reimage == .erasing
-    case .systemDiskReplaced: reimage == .erasing || reimage == .recovering
-    case .recovered: reimage == .recovering || reimage == nil
-    case .checkpointDiscarded: reimage != .recovering
-    case .reimageCanceled: reimage == .agreed || reimage == nil
+    case .checkpointSaved: systemDiskWipe == .agreed || systemDiskWipe == .erasing
+    case .systemDiskReplaced: systemDiskWipe == .erasing || systemDiskWipe == .recovering
+    case .recovered: systemDiskWipe == .recovering || systemDiskWipe == nil
+    case .checkpointDiscarded: systemDiskWipe != .recovering
+    case .systemDiskWipeCanceled: systemDiskWipe == .agreed || systemDiskWipe == nil
     default: true
     }
   }

@@ -2,6 +2,7 @@
 extension VMMetadata {
   package func has(_ mark: VMLifecycle.Mark) -> Bool { lifecycle.marks.contains(mark) }
 
+  package var drain: DrainRecord? { lifecycle.drain }
   package var isLayerBuilder: Bool { lifecycle.setup == .buildingLayer }
   package var hasCompletedFirstBoot: Bool { lifecycle.setup > .firstBoot }
   package var awaitsInstallation: Bool { lifecycle.setup < .installed }
@@ -11,29 +12,25 @@ extension VMMetadata {
   package var pendingSnapshotRestore: String? { lifecycle.awaitedSnapshot }
   package var isPendingReplacement: Bool { lifecycle.replacement != nil }
   package var isBeingWiped: Bool { lifecycle.replacement?.isWipe == true }
-  package var isReimaging: Bool { lifecycle.reimage != nil }
+  package var isWipingSystemDisk: Bool { lifecycle.systemDiskWipe != nil }
 
-  /// Whether a reimage has yet to define the VM with a new system disk.
-  package var awaitsNewSystemDisk: Bool { isReimaging && lifecycle.reimage != .recovering }
+  /// Whether a system disk wipe has yet to define the VM with a new system disk.
+  package var awaitsNewSystemDisk: Bool {
+    isWipingSystemDisk && lifecycle.systemDiskWipe != .recovering
+  }
 
-  /// Whether a reimage has saved the agent's checkpoint, or has given it up.
-  package var isPastCheckpoint: Bool { isReimaging && lifecycle.reimage != .agreed }
+  /// Whether a system disk wipe has saved the agent's checkpoint, or has given it up.
+  package var isPastCheckpoint: Bool { isWipingSystemDisk && lifecycle.systemDiskWipe != .agreed }
 
   /// Whether the agent may have been drained, and can still return to service.
   package var awaitsReactivation: Bool {
     role.isAgent && has(.reactivation) && !has(.gone) && !has(.blank) && drain == nil
   }
 
-  /// Removes the record of `drain`, and leaves it to this run or a later one to reopen the agent.
-  package mutating func endDrain() throws(ForgeError) {
-    drain = nil
-    try apply(.drained)
-  }
-
   /// Whether the metadata alone shows that the VM has never been part of the cluster.
   package var hasNeverJoined: Bool {
     has(.blank) || awaitsInstallation && lifecycle.replacement?.wasUninstalled == true
-      || !hasCompletedFirstBoot && !isReimaging
+      || !hasCompletedFirstBoot && !isWipingSystemDisk
   }
 
   /// Whether the node may be removed from the cluster file.

@@ -31,8 +31,6 @@ package struct VMMetadata: Hashable, Sendable {
   /// The name of the one system disk that this VM replaced, to which `wipe --undo` returns. The
   /// name stays after the disk is erased.
   package var replacedDisk: String?
-  package var drain: DrainRecord?
-  package var patch: PatchRecord?
   /// The cluster's record of access, which the node may not have received yet.
   package var access: AccessRecord?
   /// The fingerprint and comment of each key that the node has from `ssh.authorized_keys`.
@@ -42,16 +40,6 @@ package struct VMMetadata: Hashable, Sendable {
   /// The public lines of the state directories' user keys that the node accepts. It is empty for a
   /// cluster's only key, which ``MachinePart/userKey`` identifies.
   package var userKeys: [String] = []
-  /// The line of a host key that the node may already present in place of the recorded one.
-  package var nextHostKey: String?
-
-  /// Copies from `former` the settings that only a step inside the node can change.
-  package mutating func preserveLiveSettings(of former: VMMetadata) {
-    for change in MachineChange.changes(from: former, to: self) where change.need == .live {
-      parts[change.part] = former.parts[change.part]
-      if change.part == .login { keyLabels = former.keyLabels }
-    }
-  }
 
   /// Returns whether the text looks like a Mesos agent ID, and is thus safe in metadata and URLs.
   package static func isAgentID(_ text: String) -> Bool {

@@ -1,17 +1,31 @@
 package import ForgeModel
 
-extension NodeScript {
-  static func authorize(_ key: String, _ account: String, _ claim: String?) -> NodeScript {
-    NodeScript(
-      [
-        ("key", .text(key)), ("account", .text(account)), ("claim", .text(claim ?? "")),
-        ("claim_file", .text(AuthorizeReport.claimPath)),
-        ("blob", .text(AuthorizedKey(key)?.blob ?? key)),
-      ], files: [PackageResources.dcos_sh, PackageResources.authorize_sh])
+/// The authorization of a key, given as a line of `authorized_keys`, for the account. With a claim,
+/// which names a cluster and node, it refuses a machine that has a different one.
+package struct AuthorizeRequest: NodeTask {
+  package typealias Report = AuthorizeReport
+  package static let name = "authorize"
+  package var action: String { "authorizing the user key" }
+
+  package let key: String
+  package let account: String
+  package let claim: String?
+
+  package init(key: String, account: String, claim: String? = nil) {
+    self.key = key
+    self.account = account
+    self.claim = claim
+  }
+
+  package var variables: ScriptVariables {
+    [
+      "key": key, "account": account, "claim": claim, "claim_file": AuthorizeReport.claimPath,
+      "blob": AuthorizedKey(key)?.blob ?? key,
+    ]
   }
 }
 
-package struct AuthorizeReport: Hashable, Sendable {
+package struct AuthorizeReport: Hashable, TaskReport {
   /// The node's result, whose state is `added`, `present` or `claimed`.
   private struct Record: Codable, Hashable {
     static let kind = "authorized"
@@ -27,11 +41,8 @@ package struct AuthorizeReport: Hashable, Sendable {
   /// The other cluster and node that the machine belongs to. If it is set, nothing was changed.
   package var other: String?
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "authorizing the user key"
-    let name = node.description
-    let record: Record = try NodeReport(result, of: action, on: name)
-      .record(Record.kind, of: action, on: name)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    let record: Record = try report.record(Record.kind)
     isNew = record.state == "added"
     other = record.state == "claimed" ? record.other ?? "" : nil
   }

@@ -1,19 +1,21 @@
-package import ForgeModel
+package struct ClockRequest: NodeTask {
+  package typealias Report = ClockRecord
+  package static let name = "clock"
+  package var action: String { "reading the clock" }
 
-extension NodeScript {
-  static var clock: NodeScript {
-    NodeScript(files: [PackageResources.kernel_clock_sh, PackageResources.clock_sh])
-  }
+  package init() {}
 }
 
 /// The state of a node's clock according to `adjtimex`, which DC/OS's check-time also uses.
-package struct ClockRecord: Hashable, Codable, Sendable {
+package struct ClockRecord: Hashable, SingleRecordReport {
   private enum CodingKeys: String, CodingKey {
     case isSynchronised = "synchronised"
     case errorMilliseconds, source, lagSeconds
   }
 
-  static let kind = "clock"
+  package static let kind = "clock"
+  /// The ``source`` of a time server that trusts its own clock, as the bootstrap node may.
+  package static let local = "local"
 
   package var isSynchronised: Bool
   /// The kernel's error estimate, or nil if it could not be read. DC/OS rejects more than 100 ms.
@@ -42,19 +44,4 @@ package struct ClockRecord: Hashable, Codable, Sendable {
 
   /// Whether DC/OS would accept the clock.
   package var isGood: Bool { isSynchronised && (errorMilliseconds ?? 0) <= 100 }
-}
-
-extension ClockRecord {
-  /// The ``source`` of a time server that trusts its own clock, as the bootstrap node may.
-  package static let local = "local"
-
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "reading the clock"
-    let report = try NodeReport(result, of: action, on: node.description)
-    self = try report.record(Self.kind, of: action, on: node.description)
-  }
-
-  package static func text(_ record: Self) -> String {
-    NodeReport.line(kind, record) + NodeReport.end
-  }
 }

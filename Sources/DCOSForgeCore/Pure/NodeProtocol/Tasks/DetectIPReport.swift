@@ -2,15 +2,19 @@ import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-extension NodeScript {
-  /// Runs ip-detect up to three times, for at most 10 s each, until a run is fast enough for DC/OS.
-  static func detectIP(_ script: String) -> NodeScript {
-    NodeScript(
-      [
-        ("detect_script", .text(script)), ("detect_runs", .text("3")),
-        ("detect_limit", .text("10")),
-      ],
-      files: [PackageResources.detect_ip_sh])
+/// Up to three runs of an ip-detect script, for at most 10 s each, until one is fast enough for
+/// DC/OS. Like DC/OS, it gives the script an empty environment.
+package struct DetectIPRequest: NodeTask {
+  package typealias Report = DetectIPReport
+  package static let name = "detect-ip"
+  package var action: String { "running ip-detect" }
+
+  package let detector: String
+
+  package init(_ detector: String) { self.detector = detector }
+
+  package var variables: ScriptVariables {
+    ["detect_script": detector, "detect_runs": 3, "detect_limit": 10]
   }
 }
 
@@ -20,7 +24,7 @@ extension NodeScript {
 /// have a shebang and LF line endings, and exit with 0 within a second. It must print exactly one
 /// strict dotted quad, always the same, and nothing on standard error. See
 /// `parse_ipv4strict_address` in dcos-net and `cmd/checks/ip` in dcos-checks.
-package struct DetectIPReport: Hashable, Sendable {
+package struct DetectIPReport: Hashable, TaskReport {
   /// One run of the script with an empty environment.
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "run"
@@ -57,9 +61,8 @@ package struct DetectIPReport: Hashable, Sendable {
     self.runs = runs
   }
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    runs = try NodeReport(result, of: "running ip-detect", on: node.description)
-      .records(Record.kind)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    runs = report.records(Record.kind)
     guard !runs.isEmpty else {
       throw ForgeError(.step, "ip-detect was not run", on: node.description, disposition: .retry)
     }

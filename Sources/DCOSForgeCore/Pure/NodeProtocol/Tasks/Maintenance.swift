@@ -2,7 +2,7 @@ import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-/// The parameters of ``NodeTask/setUpDisks(_:)``, which formats, mounts and grows a VM's disks.
+/// The formatting and mounting of a VM's blank data disks, and the growth of every file system.
 package struct DiskSetup: Hashable, Sendable {
   package var disks: [DataDisk]
   package var role: NodeRole
@@ -20,78 +20,90 @@ package struct DiskSetup: Hashable, Sendable {
   }
 }
 
-/// An operation that ``NodeTask/repairZooKeeper(_:)`` performs on a master.
-package enum ZooKeeperRepair: Hashable, Sendable {
+/// An inspection or repair of a master's ZooKeeper files.
+package enum ZooKeeperRepair: String, Sendable {
   /// A read-only listing of the corrupt epoch files. It is empty if the master has snapshots and
   /// all of them are damaged too.
-  case inspectEpochs
-  case repairEpochs
+  case inspectEpochs = "inspect_epochs"
+  case repairEpochs = "repair_epochs"
   /// A move of all ZooKeeper data out of the way, so that ZooKeeper starts without any.
   case reset
-  /// A read-only listing of those persistent volumes whose IDs are in no znode that would load.
-  case listUnknown(volumes: [String])
 }
 
 /// The result of a task that sets up disks, steps a clock, or repairs ZooKeeper or Mesos.
-package struct MaintenanceReport: Codable, Hashable, Sendable {
+package struct MaintenanceReport: Hashable, SingleRecordReport {
+  package static let kind = "done"
+
   package var detail: String
 
   package init(detail: String) { self.detail = detail }
 
-  package init(_ result: CommandResult, of action: String, on node: NodeName) throws(ForgeError) {
-    let name = node.description
-    self = try NodeReport(result, of: action, on: name).record("done", of: action, on: name)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    self = try report.record(Self.kind)
     detail = detail.shortened(to: 600)
   }
-
-  package var text: String { NodeReport.line("done", self) + NodeReport.end }
 }
 
-extension NodeScript {
-  static func setUpDisks(_ setup: DiskSetup) -> NodeScript {
+extension DiskSetup: NodeTask {
+  package typealias Report = MaintenanceReport
+  package static let name = "set-up-disks"
+  package var action: String { "setting up the disks" }
+
+  package var variables: ScriptVariables {
     // Sorting ensures that a parent directory is mounted before any mount point below it.
-    let disks = setup.disks.sorted { $0.mount < $1.mount }
-    let agent =
-      setup.role.isAgent
-      ? HealthComponent.mesosAgent.units(for: setup.role).first : nil
-    return NodeScript(
-      [
-        ("serials", .list(disks.map(\.serial))), ("mounts", .list(disks.map(\.mount))),
-        ("types", .list(disks.map(\.fileSystem.rawValue))), ("agent_unit", .text(agent ?? "")),
-        ("updates_agent", .text(setup.updatesAgent ? "1" : "0")),
-        ("replaces", .text(setup.replacesLost ? "1" : "0")),
-        ("program", .text(String(decoding: PackageResources.offer_disks_py, as: UTF8.self))),
-        ("kept", .list(disks.filter { setup.kept.contains($0.serial) }.map(\.mount))),
-      ], files: [PackageResources.dcos_sh, PackageResources.set_up_disks_sh])
+    let disks = disks.sorted { $0.mount < $1.mount }
+    let agent = role.isAgent ? HealthComponent.mesosAgent.units(for: role).first : nil
+    return [
+      "serials": disks.map(\.serial), "mounts": disks.map(\.mount),
+      "types": disks.map(\.fileSystem.rawValue), "agent_unit": agent, "updates_agent": updatesAgent,
+      "replaces": replacesLost, "program": NodeScript.file("offer_disks.py"),
+      "kept": disks.filter { kept.contains($0.serial) }.map(\.mount),
+    ]
   }
+}
 
-  static func stepClock(to time: Int64?) -> NodeScript {
-    NodeScript(
-      [("time", .text(time.map(String.init) ?? ""))], files: [PackageResources.step_clock_sh])
-  }
+extension ZooKeeperRepair: NodeTask {
+  package typealias Report = MaintenanceReport
+  package static let name = "repair-zookeeper"
+  package var action: String { "repairing ZooKeeper" }
 
-  static func rerunUnits(_ units: [String]) -> NodeScript {
-    NodeScript([("units", .list(units))], files: [PackageResources.rerun_units_sh])
-  }
+  package var variables: ScriptVariables { ["part": rawValue] }
+}
 
-  static func restartUnits(_ units: [String]) -> NodeScript {
-    NodeScript([("units", .list(units))], files: [PackageResources.restart_units_sh])
-  }
+/// A step of the clock to its source or, without one, to the given seconds since 1970.
+package struct StepClockRequest: NodeTask {
+  package typealias Report = MaintenanceReport
+  package static let name = "step-clock"
+  package var action: String { "stepping the clock" }
 
-  static func repairZooKeeper(_ repair: ZooKeeperRepair) -> NodeScript {
-    let (part, volumes): (String, [String]) =
-      switch repair {
-      case .inspectEpochs: ("inspect_epochs", [])
-      case .repairEpochs: ("repair_epochs", [])
-      case .reset: ("reset", [])
-      case .listUnknown(let volumes): ("list_unknown", volumes)
-      }
-    let program = volumes.isEmpty ? [] : PackageResources.detach_zookeeper_py
-    return NodeScript(
-      [
-        ("part", .text(part)), ("volumes", .list(volumes)),
-        ("program", .text(String(decoding: program, as: UTF8.self))),
-      ],
-      files: [PackageResources.repair_zookeeper_sh])
-  }
+  package let time: Int64?
+
+  package init(to time: Int64?) { self.time = time }
+
+  package var variables: ScriptVariables { ["time": time] }
+}
+
+/// A start of the given services, without waiting for them.
+package struct RerunUnitsRequest: NodeTask {
+  package typealias Report = MaintenanceReport
+  package static let name = "rerun-units"
+  package var action: String { "starting services" }
+
+  package let units: [String]
+
+  package init(_ units: [String]) { self.units = units }
+
+  package var variables: ScriptVariables { ["units": units] }
+}
+
+package struct RestartUnitsRequest: NodeTask {
+  package typealias Report = MaintenanceReport
+  package static let name = "restart-units"
+  package var action: String { "restarting services" }
+
+  package let units: [String]
+
+  package init(_ units: [String]) { self.units = units }
+
+  package var variables: ScriptVariables { ["units": units] }
 }

@@ -17,17 +17,13 @@ package struct OperatorCommandLine: Hashable, Sendable {
   }
 }
 
-extension NodeScript {
-  static func runCommand(_ command: OperatorCommandLine) -> NodeScript {
-    NodeScript(
-      command.program.variables(command.attempt) + [
-        ("line", .text(command.line)), ("environment", .list(command.environment)),
-        ("docker_packages", .list(command.dockerPackages)),
-      ],
-      files: [
-        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
-        PackageResources.once_sh, PackageResources.fixes_sh, PackageResources.docker_lock_sh,
-        PackageResources.run_command_sh,
-      ])
+extension OperatorCommandLine: NodeTask {
+  package typealias Report = ScriptReport
+  package static let name = "run-command"
+  package var action: String { "running a command" }
+
+  package var variables: ScriptVariables {
+    program.variables(attempt)
+      + ["line": line, "environment": environment, "docker_packages": dockerPackages]
   }
 }

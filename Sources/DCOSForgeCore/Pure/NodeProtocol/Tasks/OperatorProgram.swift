@@ -46,18 +46,8 @@ package struct OperatorProgram: Hashable, Codable, Sendable {
     self.id = id
   }
 
-  func variables(_ attempt: Attempt) -> [(name: String, value: NodeScript.Value)] {
-    [
-      ("unit", .text(kind.unit)), ("id", .text(id)), ("run", .text("\(attempt.run)")),
-      ("patience", .text("\(attempt.patience)")),
-    ]
-  }
-
-  /// Parses the result of ``NodeTask/listPrograms``.
-  package static func running(_ result: CommandResult, on node: NodeName) throws(ForgeError)
-    -> [OperatorProgram]
-  {
-    running(in: try NodeReport(result, of: "listing the running commands", on: "\(node)"))
+  func variables(_ attempt: Attempt) -> ScriptVariables {
+    ["unit": kind.unit, "id": id, "run": attempt.run, "patience": attempt.patience]
   }
 
   static func running(in report: NodeReport) -> [OperatorProgram] {
@@ -79,8 +69,16 @@ package struct OperatorProgram: Hashable, Codable, Sendable {
   }
 }
 
-extension NodeScript {
-  static var listPrograms: NodeScript {
-    NodeScript(files: [PackageResources.dcos_sh, PackageResources.list_programs_sh])
+/// A query of the operator's commands and scripts that still run.
+package struct ProgramsRequest: NodeTask {
+  package static let name = "list-programs"
+  package var action: String { "listing the running commands" }
+
+  package init() {}
+
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError)
+    -> [OperatorProgram]
+  {
+    try OperatorProgram.running(in: records(in: result, on: node))
   }
 }

@@ -36,24 +36,20 @@ extension ClusterSpec {
   }
 }
 
-extension NodeScript {
-  static func runScript(_ script: OperatorScript) -> NodeScript {
-    NodeScript(
-      script.preparation.variables + script.program.variables(script.attempt) + [
-        ("script", .text(script.content)), ("environment", .list(script.environment)),
-        ("is_imported", .text(script.isImported ? "1" : "0")),
-      ],
-      files: [
-        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
-        PackageResources.proxy_sh, PackageResources.packages_sh, PackageResources.site_sh,
-        PackageResources.fixes_sh, PackageResources.yum_sh, PackageResources.once_sh,
-        PackageResources.run_script_sh,
-      ])
+extension OperatorScript: NodeTask {
+  package typealias Report = ScriptReport
+  package static let name = "run-script"
+  package var action: String { "running a script" }
+  package var outputLimit: Int { NodeReport.largeLimit }
+
+  package var variables: ScriptVariables {
+    preparation.variables + program.variables(attempt)
+      + ["script": content, "environment": environment, "is_imported": isImported]
   }
 }
 
-package struct ScriptReport: Hashable, Codable, Sendable {
-  private static let kind = "script"
+package struct ScriptReport: Hashable, SingleRecordReport {
+  package static let kind = "script"
 
   package enum State: String, Codable, Sendable {
     /// The state of a script that had already succeeded on the node, and was not run again.
@@ -82,12 +78,6 @@ package struct ScriptReport: Hashable, Codable, Sendable {
     self.output = output
   }
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "running a script"
-    self = try NodeReport(result, of: action, on: node.description)
-      .record(Self.kind, of: action, on: node.description)
-  }
-
   package func failure(of script: OperatorScript, on node: NodeName) -> ForgeError? {
     failure(
       of: .script, named: "script \(script.name)", on: node,
@@ -111,6 +101,4 @@ package struct ScriptReport: Hashable, Codable, Sendable {
       .step, "\(name) \(ending)", on: node.description, observed: ReportText.tail(output),
       next: [next, kind.readLog(on: node, to: "see its full output")])
   }
-
-  package var text: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }

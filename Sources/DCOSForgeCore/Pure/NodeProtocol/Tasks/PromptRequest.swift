@@ -2,7 +2,7 @@ package import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
 
-/// The parameters of ``NodeTask/prompt(_:)``.
+/// A watch of DC/OS's start-up, which prints a ``PromptRecord`` for each prompt that it sends.
 package struct PromptRequest: Hashable, Sendable {
   package var prompts: [StartupPrompt]
   package var masters: [IPv4Address]
@@ -15,27 +15,28 @@ package struct PromptRequest: Hashable, Sendable {
     self.prompts = prompts
     self.masters = masters
   }
+}
 
-  var script: NodeScript {
+extension PromptRequest: NodeTask {
+  package static let name = "prompt"
+  package var action: String { "the watch" }
+
+  package var variables: ScriptVariables {
     let rows = prompts.map {
       ([$0.action.rawValue, $0.unit] + $0.conditions.map(\.call)).joined(separator: " ")
     }
-    return NodeScript(
-      [
-        ("prompts", .list(rows)), ("masters", .list(masters.map(\.description))),
-        ("limit", .text("\(Self.duration.wholeSeconds)")),
-      ],
-      files: [
-        PackageResources.sockets_sh, PackageResources.background_sh,
-        PackageResources.kernel_clock_sh, PackageResources.exhibitor_sh,
-        PackageResources.startup_sh, PackageResources.prompt_sh,
-      ])
+    return ["prompts": rows, "masters": masters, "limit": Self.duration.wholeSeconds]
+  }
+
+  /// Reads the records even if the script failed later, because those prompts were sent.
+  package func report(of result: CommandResult, on node: NodeName) -> [PromptRecord] {
+    NodeReport(reading: result.standardOutput).records(PromptRecord.kind)
   }
 }
 
 /// A prompt that a node has sent.
 package struct PromptRecord: Codable, Hashable, Sendable {
-  private static let kind = "prompt"
+  fileprivate static let kind = "prompt"
 
   package var action: String
   package var unit: String
@@ -52,11 +53,6 @@ package struct PromptRecord: Codable, Hashable, Sendable {
 
   package func describes(_ prompt: StartupPrompt) -> Bool {
     action == prompt.action.rawValue && unit == prompt.unit
-  }
-
-  /// Reads the records even if the script failed later, because those prompts were sent.
-  package static func all(in result: CommandResult) -> [PromptRecord] {
-    NodeReport(reading: result.standardOutput).records(kind)
   }
 
   package static func text(_ records: [PromptRecord]) -> String {

@@ -1,18 +1,22 @@
 package import ForgeModel
 import ForgeSupport
 
-extension NodeScript {
-  static func reachPeers(_ peers: [IPv4Address]) -> NodeScript {
-    NodeScript(
-      [
-        ("peers", .list(peers.map(\.description))),
-        ("large", .text(String(ReachReport.largePingPayload))),
-      ], files: [PackageResources.reach_peers_sh])
+/// A check that the nodes respond, even to packets as large as those of DC/OS's overlay network.
+package struct ReachRequest: NodeTask {
+  package typealias Report = ReachReport
+  package static let name = "reach-peers"
+  package var action: String { "pinging the other nodes" }
+
+  package let peers: [IPv4Address]
+
+  package init(_ peers: [IPv4Address]) { self.peers = peers }
+
+  package var variables: ScriptVariables {
+    ["peers": peers, "large": ReachReport.largePingPayload]
   }
 }
 
-/// The result of ``NodeTask/reachPeers(_:)``, in which a node pings other nodes of its cluster.
-package struct ReachReport: Sendable {
+package struct ReachReport: TaskReport {
   package struct Record: Codable, Hashable, Sendable {
     package var address: String
     package var small: Bool
@@ -38,8 +42,7 @@ package struct ReachReport: Sendable {
 
   package let peers: [Record]
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let report = try NodeReport(result, of: "pinging the other nodes", on: node.description)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
     peers = report.records(Self.kind)
   }
 

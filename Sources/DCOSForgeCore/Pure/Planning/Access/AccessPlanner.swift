@@ -32,7 +32,7 @@ struct AccessPlanner {
   var uninspectedSteps: [PlannedStep] {
     guard blueprint.request.accessSource == .file else { return [] }
     return running.filter { observed.uninspected.contains($0.name) && mayAcceptRevokedKey($0) }
-      .map { step(.authorizedKeys($0.name), reason: "it accepts a revoked key") }
+      .map { step(.authorizedKeys, $0.name, reason: "it accepts a revoked key") }
   }
 
   /// Returns the plan that only takes access away, for an `up` whose own plan cannot run.
@@ -50,11 +50,11 @@ struct AccessPlanner {
       let metadata = inventory.vm(of: node.name)?.metadata
       let change = facts?.keys.map { blueprint.keyChange($0, metadata: metadata) }
       if change.map({ !$0.excess.isEmpty }) ?? mayAcceptRevokedKey(node) {
-        steps.append(step(.authorizedKeys(node.name), reason: "it accepts a revoked key"))
+        steps.append(step(.authorizedKeys, node.name, reason: "it accepts a revoked key"))
       }
       let filter = facts?.filter.map { ($0.state, $0.saved) }
       if access.removesAddresses || !blueprint.excess(on: node, keys: nil, filter: filter).isEmpty {
-        steps.append(step(.filter(node.name), reason: "it accepts a removed address"))
+        steps.append(step(.filter, node.name, reason: "it accepts a removed address"))
       }
     }
     return plan(of: steps)
@@ -73,7 +73,7 @@ struct AccessPlanner {
       guard blueprint.request.command == .snapshot, let next = keys.hosts[node.name]?.next,
         metadata.parts[.hostKey] != HostKey.line(of: next.publicBytes)
       else { return [reachable] }
-      return [reachable, step(.hostKey(node.name), reason: "its host key was rotated")]
+      return [reachable, step(.hostKey, node.name, reason: "its host key was rotated")]
     }
     return plan(of: steps)
   }

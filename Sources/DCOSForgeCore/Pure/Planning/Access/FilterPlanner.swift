@@ -1,6 +1,5 @@
 import ForgeModel
 import ForgeNodeProtocol
-import ForgeSupport
 
 /// The planner for the packet filters of the nodes that a run inspects.
 struct FilterPlanner {
@@ -87,7 +86,7 @@ struct FilterPlanner {
     var outdated: [NodeName] = []
     for name in nodeStates.map(\.node.name) {
       switch needs[name] {
-      case .load(let reason)?: steps.append(step(.filter(name), reason: reason))
+      case .load(let reason)?: steps.append(step(.filter, name, reason: reason))
       case .update?: outdated.append(name)
       case nil: break
       }

@@ -31,8 +31,8 @@ struct RotationPlanner {
           .refused, "no VM is running", on: spec.name, next: [.run("up")], disposition: .final))
     }
     let steps = nodes.flatMap { node in
-      [step(.authorizedKeys(node), reason: "add a new user key, and revoke all other user keys")]
-        + (vms.contains(node) ? [step(.hostKey(node), reason: "replace the host key")] : [])
+      [step(.authorizedKeys, node, reason: "add a new user key, and revoke all other user keys")]
+        + (vms.contains(node) ? [step(.hostKey, node, reason: "replace the host key")] : [])
     }
     let others = Set(inventory.owned.map(\.metadata.node) + inventory.keptDisks.map(\.node))
       .subtracting(nodes).sorted().map(\.description)

@@ -32,7 +32,7 @@ extension ClusterKeys {
       guard let line = key.map({ ForgeModel.HostKey.line(of: $0.publicBytes) }) else {
         return false
       }
-      return line == metadata.parts[.hostKey] || line == metadata.nextHostKey
+      return line == metadata.parts[.hostKey] || line == metadata.lifecycle.nextHostKey
     }
   }
 

@@ -115,11 +115,11 @@ struct RestorePlanner {
     }
     let services = offline.contains(.zooKeeper) ? "DC/OS's services" : "etcd"
     return masters.flatMap { master in
-      var stop = step(.stopServices(master.name), reason: "stop \(offline.names)")
+      var stop = step(.stopServices, master.name, reason: "stop \(offline.names)")
       stop.losses = [
         Loss(.interrupt, .services, of: master.name, "\(services), on all masters at once")
       ]
-      var replace = step(.replaceData(master.name), reason: "put the backup's data in place")
+      var replace = step(.replaceData, master.name, reason: "put the backup's data in place")
       replace.losses = stop.losses + [erasure(on: master)]
       let stage = step(
         .stageBackup(master.name), reason: "unpack the backup while the cluster runs")
@@ -130,7 +130,7 @@ struct RestorePlanner {
   /// The steps from the start of the services on.
   private var finalSteps: [PlannedStep] {
     var steps = (restoration.offlineStores.isEmpty ? [] : masters).map {
-      step(.resumeServices($0.name), reason: "start the services")
+      step(.resumeServices, $0.name, reason: "start the services")
     }
     if stores.contains(.zooKeeper) {
       steps.append(step(.quorum, reason: "the masters must elect a leader again"))
@@ -148,7 +148,7 @@ struct RestorePlanner {
     let clients = stores.contains(.etcd) ? spec.members : stores == [.mesos] ? [] : masters
     return steps
       + clients.map { node in
-        var restart = step(.restartClients(node.name), reason: "they have cached the replaced data")
+        var restart = step(.restartClients, node.name, reason: "they have cached the replaced data")
         let services = node.role.isAgent || stores == [.etcd] ? "Calico's daemons" : "logins"
         restart.losses = [Loss(.interrupt, .services, of: node.name, "\(services), for a restart")]
         return restart
@@ -156,7 +156,7 @@ struct RestorePlanner {
       + masters.map { master in
         let others = master == masters[0] ? masters.dropFirst() : []
         return step(
-          .finishRestore(master.name), reason: "until then, status reports it",
+          .finishRestore, master.name, reason: "until then, status reports it",
           requires: others.map { StepID(.finishRestore, $0.name) })
       }
   }

@@ -1,16 +1,12 @@
 package import ForgeModel
 
-/// A step with all that the planner has decided for it. ``StepKind`` describes each step.
+/// A step with all that the planner has decided for it. ``StepRow`` describes each step.
 package enum StepAction: Hashable, Sendable {
-  case network(on: String)
-  case pool(on: String)
-  case baseImage(on: String)
-  case drain(NodeName)
-  case quorumGuard(NodeName)
+  /// A step that needs only its node or its hypervisor, or one that was read from a journal.
+  case plain(StepID)
   case saveSurvivor(among: [NodeName])
   case remove(NodeName, markingGone: [FormerAgent] = [])
-  case reimage(NodeName, savesCheckpoint: Bool, isForced: Bool)
-  case resumeAgent(NodeName)
+  case systemDiskWipe(NodeName, savesCheckpoint: Bool, isForced: Bool)
   /// `isStaged` says whether the prepared layer holds DC/OS's unpacked packages.
   case layerBuilder(NodeName, isStaged: Bool)
   case preparedLayer(NodeName, isStaged: Bool)
@@ -31,71 +27,29 @@ package enum StepAction: Hashable, Sendable {
   case start(NodeName, appliesChanges: Bool)
   /// With `isAssumedInstalled`, the step verifies the metadata's claim that DC/OS is installed.
   case reachable(NodeName, isAssumedInstalled: Bool = false)
-  case authorizedKeys(NodeName)
-  case hostKey(NodeName)
-  case resolvers(NodeName)
-  case disks(NodeName)
-  case autostart(on: String)
   /// `copiesOn` names the hypervisors that have leftover copies of the VM's disks.
   case recordMigration(NodeName, copiesOn: [String])
-  case stepClock(NodeName)
   case recordAccess(summary: String)
   case updateFilters(FilterUpdate)
-  case reactivate(NodeName)
-  case preScripts(NodeName)
-  case time(NodeName)
-  case prerequisites(NodeName)
-  case filter(NodeName)
-  case ipDetect(NodeName)
-  case reachPeers(NodeName)
   /// The health check before an upgrade. It tolerates the `leaving` agents, which have left the
   /// cluster file, and skips the `excused` ones, whose upgrade was interrupted.
   case upgradeGate(leaving: Set<IPv4Address>, excused: Set<IPv4Address>)
-  case backup
-  case uploadInstaller(NodeName)
   /// Each version in `upgradesFrom` gets an upgrade script. An installer that was rebuilt from a
   /// node's packages must generate the configuration that `referenceNodes` run.
   case generate(NodeName, referenceNodes: [NodeName], upgradesFrom: [DCOSVersion])
-  case serve(NodeName)
-  case verifyServed
-  case fetch(NodeName)
-  case preflight(NodeName)
-  case stagePackages(NodeName)
-  case fetchPackages(NodeName)
-  case fenceMaster(NodeName)
-  case installMaster(NodeName)
   case upgradeMasters(from: [DCOSVersion])
   /// With `replacesOverlay`, the overlay network's replicated log is unpacked too.
   case stageBackup(NodeName, replacesOverlay: Bool = false)
-  case stopServices(NodeName)
   case compareVolumes(agents: [NodeName], with: RestoredData)
-  case replaceData(NodeName)
-  case resumeServices(NodeName)
-  case repairEpoch(NodeName)
   case resyncZooKeeper(NodeName, awaitsQuorum: Bool)
   /// Mesos's replicated log is copied from the first of `masters` to the others.
   case copyReplicatedLog(masters: [NodeName])
-  case quorum
-  case restoreEtcdKeys
-  case restoreUsers
-  case restoreMesos
-  case restartClients(NodeName)
-  case finishRebuild(NodeName)
-  case finishRestore(NodeName)
-  case resetAgent(NodeName)
   case upgradeAgent(NodeName, isFirstBatch: Bool)
   case markGone(NodeName, agents: [FormerAgent])
-  case installAgent(NodeName)
   /// `volumes` are the IDs of the persistent volumes that this run has seen on the agent.
   case recoverAgent(NodeName, volumes: Set<String>)
-  case join(NodeName)
-  case postScripts(NodeName)
-  case attributes(NodeName)
   case restartServices(NodeName, units: [String])
-  case rejoin(NodeName)
-  case check(NodeName)
   case restart(NodeName, mode: StopMode, appliesChanges: Bool)
-  case retire(NodeName)
   case pruneFilters(FilterUpdate)
   case health(excluded: Set<NodeName>)
   /// After a slow trial, the health of all nodes except `excluded` is checked again.
@@ -103,20 +57,13 @@ package enum StepAction: Hashable, Sendable {
   /// The step first checks again that the quorum can do without each master in `guarding`.
   case eraseDisks(guarding: [NodeName])
   case finishPatch([NodeName])
-  /// A step that `StepRunner` never gets, because it is `adopt`'s own or was read from a journal.
-  case unplanned(StepID)
 
   package var id: StepID {
     switch self {
-    case .network(let host): StepID(.network, on: host)
-    case .pool(let host): StepID(.pool, on: host)
-    case .baseImage(let host): StepID(.baseImage, on: host)
-    case .drain(let node): StepID(.drain, node)
-    case .quorumGuard(let node): StepID(.quorumGuard, node)
+    case .plain(let id): id
     case .saveSurvivor: StepID(.saveSurvivor)
     case .remove(let node, _): StepID(.remove, node)
-    case .reimage(let node, _, _): StepID(.reimage, node)
-    case .resumeAgent(let node): StepID(.resumeAgent, node)
+    case .systemDiskWipe(let node, _, _): StepID(.systemDiskWipe, node)
     case .layerBuilder(let node, _): StepID(.layerBuilder, node)
     case .preparedLayer(let node, _): StepID(.preparedLayer, node)
     case .stop(let node, _): StepID(.stop, node)
@@ -130,69 +77,26 @@ package enum StepAction: Hashable, Sendable {
     case .replan(let node): StepID(.machine, node)
     case .start(let node, _): StepID(.start, node)
     case .reachable(let node, _): StepID(.reachable, node)
-    case .authorizedKeys(let node): StepID(.authorizedKeys, node)
-    case .hostKey(let node): StepID(.hostKey, node)
-    case .resolvers(let node): StepID(.resolvers, node)
-    case .disks(let node): StepID(.disks, node)
-    case .autostart(let host): StepID(.autostart, on: host)
     case .recordMigration(let node, _): StepID(.recordMigration, node)
-    case .stepClock(let node): StepID(.stepClock, node)
     case .recordAccess: StepID(.recordAccess)
     case .updateFilters: StepID(.updateFilters)
-    case .reactivate(let node): StepID(.reactivate, node)
-    case .preScripts(let node): StepID(.preScripts, node)
-    case .time(let node): StepID(.time, node)
-    case .prerequisites(let node): StepID(.prerequisites, node)
-    case .filter(let node): StepID(.filter, node)
-    case .ipDetect(let node): StepID(.ipDetect, node)
-    case .reachPeers(let node): StepID(.reachPeers, node)
     case .upgradeGate: StepID(.upgradeGate)
-    case .backup: StepID(.backup)
-    case .uploadInstaller(let node): StepID(.uploadInstaller, node)
     case .generate(let node, _, _): StepID(.generate, node)
-    case .serve(let node): StepID(.serve, node)
-    case .verifyServed: StepID(.verifyServed)
-    case .fetch(let node): StepID(.fetch, node)
-    case .preflight(let node): StepID(.preflight, node)
-    case .stagePackages(let node): StepID(.stagePackages, node)
-    case .fetchPackages(let node): StepID(.fetchPackages, node)
-    case .fenceMaster(let node): StepID(.fenceMaster, node)
-    case .installMaster(let node): StepID(.installMaster, node)
     case .upgradeMasters: StepID(.upgradeMasters)
     case .stageBackup(let node, _): StepID(.stageBackup, node)
-    case .stopServices(let node): StepID(.stopServices, node)
     case .compareVolumes: StepID(.compareVolumes)
-    case .replaceData(let node): StepID(.replaceData, node)
-    case .resumeServices(let node): StepID(.resumeServices, node)
-    case .repairEpoch(let node): StepID(.repairEpoch, node)
     case .resyncZooKeeper(let node, _): StepID(.resyncZooKeeper, node)
     case .copyReplicatedLog: StepID(.copyReplicatedLog)
-    case .quorum: StepID(.quorum)
-    case .restoreEtcdKeys: StepID(.restoreEtcdKeys)
-    case .restoreUsers: StepID(.restoreUsers)
-    case .restoreMesos: StepID(.restoreMesos)
-    case .restartClients(let node): StepID(.restartClients, node)
-    case .finishRebuild(let node): StepID(.finishRebuild, node)
-    case .finishRestore(let node): StepID(.finishRestore, node)
-    case .resetAgent(let node): StepID(.resetAgent, node)
     case .upgradeAgent(let node, _): StepID(.upgradeAgent, node)
     case .markGone(let node, _): StepID(.markGone, node)
-    case .installAgent(let node): StepID(.installAgent, node)
     case .recoverAgent(let node, _): StepID(.recoverAgent, node)
-    case .join(let node): StepID(.join, node)
-    case .postScripts(let node): StepID(.postScripts, node)
-    case .attributes(let node): StepID(.attributes, node)
     case .restartServices(let node, _): StepID(.restartServices, node)
-    case .rejoin(let node): StepID(.rejoin, node)
-    case .check(let node): StepID(.check, node)
     case .restart(let node, _, _): StepID(.restart, node)
-    case .retire(let node): StepID(.retire, node)
     case .pruneFilters: StepID(.pruneFilters)
     case .health: StepID(.health)
     case .trial: StepID(.trial)
     case .eraseDisks: StepID(.eraseDisks)
     case .finishPatch: StepID(.finishPatch)
-    case .unplanned(let id): id
     }
   }
 }

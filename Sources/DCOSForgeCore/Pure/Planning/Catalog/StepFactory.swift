@@ -43,6 +43,14 @@ final class StepFactory: Sendable {
     return step
   }
 
+  func callAsFunction(
+    _ kind: StepKind, _ node: NodeName? = nil, on hypervisor: String = "", reason: String,
+    requires: [StepID] = [], after: [StepID] = []
+  ) -> PlannedStep {
+    self(
+      .plain(StepID(kind, node, on: hypervisor)), reason: reason, requires: requires, after: after)
+  }
+
   func health(requiring steps: [PlannedStep], excluding nodes: Set<NodeName> = []) -> PlannedStep {
     self(
       .health(excluded: nodes), reason: "verify that every component is healthy",
@@ -51,7 +59,7 @@ final class StepFactory: Sendable {
 
   func clock(_ node: NodeSpec, reason: String) -> PlannedStep {
     let server = spec.bootstrap.flatMap { $0.name == node.name ? nil : StepID(.stepClock, $0.name) }
-    return self(.stepClock(node.name), reason: reason, after: server.map { [$0] } ?? [])
+    return self(.stepClock, node.name, reason: reason, after: server.map { [$0] } ?? [])
   }
 
   /// Whether a VM that the command starts is first changed to match the cluster file.

@@ -4,7 +4,13 @@ package import ForgeModel
 package struct StepRow: Sendable {
   package let kind: StepKind
   package let extent: Extent
-  package let stage: Stage
+  /// The stage in whose list the row stands.
+  package internal(set) var stage = Stage.machines
+  /// What holds once the step has succeeded.
+  package let summary: String
+  /// The only commands whose plans may contain the step.
+  package let commands: [Command]
+  package let effects: [Effect]
   package let lane: Lane
   /// Whether the step counts against `parallel.preparations`. A node runs one such step at a time.
   package let usesPreparationSlot: Bool
@@ -27,16 +33,18 @@ package struct StepRow: Sendable {
   package let output: StepValue?
 
   init(
-    _ kind: StepKind, _ extent: Extent, stage: Stage, lane: Lane = .steps,
-    usesPreparationSlot: Bool = false, retry: RetryPolicy, typicalDuration: Duration,
+    _ kind: StepKind, _ extent: Extent, _ summary: String, commands: [Command],
+    effects: [Effect] = [], lane: Lane = .steps, usesPreparationSlot: Bool = false,
+    retry: RetryPolicy, typicalDuration: Duration,
     limit: @escaping @Sendable (LimitSpec) -> Duration, changes: Bool = true,
     losses: Set<Loss.Kind> = [], requires: [Wait] = [], after: [Wait] = [],
-    inputs: [StepValue] = [],
-    output: StepValue? = nil
+    inputs: [StepValue] = [], output: StepValue? = nil
   ) {
     self.kind = kind
     self.extent = extent
-    self.stage = stage
+    self.summary = summary
+    self.commands = commands
+    self.effects = effects
     self.lane = lane
     self.usesPreparationSlot = usesPreparationSlot
     self.retry = retry
@@ -48,6 +56,21 @@ package struct StepRow: Sendable {
     self.after = after
     self.inputs = inputs
     self.output = output
+  }
+
+  /// The text of `explain` and of the manual.
+  package var explanation: String {
+    ([summary] + effects.map(\.rawValue)).joined(separator: "; ")
+      + " (\(commands.map(\.rawValue).joined(separator: ", ")))"
+  }
+
+  package enum Effect: String, Sendable {
+    /// `AgentDrain` works only for such a step, and the plan allows time for replicas to move.
+    case drainsAgent = "drains an agent"
+    /// The agent does not return in this run, so its replicas need room on the others.
+    case leavesAgentOut = "leaves an agent out of service"
+    /// The simulation checks that no other step does.
+    case bootsVM = "may boot a VM"
   }
 
   package enum Extent: Hashable, Sendable {

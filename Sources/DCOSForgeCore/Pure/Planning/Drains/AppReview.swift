@@ -10,10 +10,6 @@ struct AppReview {
   private var spec: ClusterSpec { inventory.spec }
   private var request: Request { inventory.request }
 
-  /// The kinds of step that drain their agent.
-  private static let draining: Set<StepKind> = [
-    .drain, .reimage, .upgradeAgent, .attributes, .restartServices, .restart, .retire,
-  ]
   /// The most replicas of one app whose moves add to a step's timeout.
   private static let countedMoves = 20
 
@@ -41,10 +37,9 @@ struct AppReview {
       let objects = Set(step.losses.map(\.key.object)).intersection([.tasks, .containers])
       guard !objects.isEmpty, let name = step.id.node, let agent = agent(name) else { continue }
       var departure = departures[name] ?? Departure(name, at: agent.address)
-      let kind = step.id.kind
       departure.endsOnlyDocker =
         objects == [.containers] && (departures[name]?.endsOnlyDocker ?? true)
-      if [.drain, .retire, .stop, .remove].contains(kind) { departure.returns = false }
+      if step.id.kind.has(.leavesAgentOut) { departure.returns = false }
       departure.erasesVolumes = request.erasesDisks(of: name)
       // A maintenance window is recorded in the VM's metadata, which an existing machine lacks.
       let version = spec.dcos.version
@@ -87,8 +82,7 @@ struct AppReview {
     for (name, departure) in plan.departures where serving.contains(departure.address) {
       plan.departures[name]?.isServing = true
     }
-    let drained = Set(
-      plan.steps.filter { Self.draining.contains($0.id.kind) }.compactMap(\.id.node))
+    let drained = Set(plan.steps.filter { $0.id.kind.has(.drainsAgent) }.compactMap(\.id.node))
     let isForced = request.force && request.command == .wipe
     let byAddress = plan.departures.values.reduce(into: [IPv4Address: Departure]()) {
       var departure = $1
@@ -120,7 +114,7 @@ struct AppReview {
       else { continue }
       plan.steps[index].losses += gaps
       gaps = []
-      guard let moves, Self.draining.contains(step.id.kind) else { continue }
+      guard let moves, step.id.kind.has(.drainsAgent) else { continue }
       // Each wait has its own timeout. The agents of a batch may have to take turns.
       plan.steps[index].limit =
         (step.limit + spec.limits.join * (moves + 1)) * (departure.returns ? batchSize : 1)

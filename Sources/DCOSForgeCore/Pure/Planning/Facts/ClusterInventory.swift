@@ -153,7 +153,7 @@ final class ClusterInventory: Sendable {
   /// Returns whether the agent may have registered with Mesos, judging only by the VMs' metadata.
   func mayHaveRegistered(_ agent: NodeSpec) -> Bool {
     guard let metadata = vm(of: agent.name)?.metadata, metadata.awaitsInstallation,
-      metadata.agentID == nil, !metadata.isReimaging
+      metadata.agentID == nil, !metadata.isWipingSystemDisk
     else { return true }
     // dcosforge installs no agent before it has first verified the masters' quorum, so none can
     // have registered until then.

@@ -18,15 +18,16 @@ struct NodeState {
   /// The handling of missing disks. It stays `intact` if another action takes precedence.
   private(set) var outcome = NodeStorage.Outcome.intact
   private var replacementError: ForgeError?
-  /// Whether a reimage, which replaces only the system disk, is planned or unfinished.
+  /// Whether a system disk wipe is planned or unfinished.
   var keepsDataDisks = false
   /// Whether the node responds although no hypervisor runs its VM.
   let respondsWithoutVM: Bool
   let agent: AgentStateReport?
   let systemVolumes: Result<SystemVolumes, ForgeError>?
   private let isImported: Bool
-  /// The record of `drain`, which passes from a VM to the one that replaces it.
-  let drain: DrainRecord?
+  /// The metadata of the present or the replaced VM, if that has a record of `drain`.
+  let drained: VMMetadata?
+  var drain: DrainRecord? { drained?.drain }
 
   init(_ node: NodeSpec, _ inventory: ClusterInventory, _ observed: ObservedCluster) {
     let name = node.name
@@ -41,7 +42,7 @@ struct NodeState {
     isImported = blueprint.spec.imported != nil
     let hasOwnVM = vm?.metadata.isLayerBuilder == false
     let former = hasOwnVM || !node.role.isAgent ? nil : inventory.formerSystemDisk(of: name)
-    drain = storage.metadata?.drain ?? former?.metadata?.drain
+    drained = [storage.metadata, former?.metadata].compactMap(\.self).first { $0.drain != nil }
     agent = observed.agents[name]
     systemVolumes = observed.systemVolumes[name]
     if case .replace = transition { return }
@@ -51,12 +52,12 @@ struct NodeState {
       observation = .notRunning
     }
     guard let vm, !keepsDataDisks else { return }
-    let isSelected = request.reimaging.contains(name)
-    keepsDataDisks = isSelected || vm.metadata.isReimaging
-    // If replacing a node's system disk (a reimage) left a broken DC/OS installation, the disk is
-    // replaced again, because replacing the whole VM would mark the agent gone in Mesos.
+    let isSelected = request.keepingDataDisks.contains(name)
+    keepsDataDisks = isSelected || vm.metadata.isWipingSystemDisk
+    // If a system disk wipe left a broken DC/OS installation, the disk is replaced again, because
+    // replacing the whole VM would mark the agent gone in Mesos.
     if isSelected
-      || vm.metadata.isReimaging && brokenNodeRefusal != nil
+      || vm.metadata.isWipingSystemDisk && brokenNodeRefusal != nil
         && storage.missing.allSatisfy({ $0.data == nil })
     {
       outcome = .intact
@@ -166,12 +167,12 @@ struct NodeState {
     return facts.prerequisites.contains { $0.item == "docker:service" && !$0.needsFix }
   }
 
-  var vmToReimage: VM? {
+  var vmLosingSystemDisk: VM? {
     if case .remake = transition, keepsDataDisks { vm } else { nil }
   }
 
   func reimageChanges(to blueprint: Blueprint) -> [MachineChange] {
-    vmToReimage.map {
+    vmLosingSystemDisk.map {
       MachineChange.changes(
         from: $0.metadata, to: blueprint.metadata(node, comparedTo: $0.metadata))
     } ?? []

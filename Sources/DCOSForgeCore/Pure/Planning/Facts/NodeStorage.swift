@@ -37,7 +37,7 @@ struct NodeStorage {
   let data: [Disk]
   /// The domain's metadata or, without a domain, the copy stored with the disks.
   let metadata: VMMetadata?
-  /// Whether an interrupted reimage left a Mesos checkpoint in the pool, but no domain.
+  /// Whether an interrupted system disk wipe left a Mesos checkpoint in the pool, but no domain.
   var hasCheckpoint = false
   /// The deleted backing files that a running VM still has open.
   var missingBacking: [(path: String, of: VolumeID)] = []
@@ -74,7 +74,7 @@ struct NodeStorage {
     }
     .compactMap(\.data)
     guard let metadata, metadata.awaitsDiskSetup,
-      domain != .undefined || metadata.isReimaging,
+      domain != .undefined || metadata.isWipingSystemDisk,
       metadata.awaitsInstallation || metadata.replacesLostDisks
     else { return left }
     return left.filter { metadata.lifecycle.keptSerials.contains($0.serial) }

@@ -86,11 +86,11 @@ package struct ObservedCluster: Sendable {
   /// Returns the agents that `drain` keeps out of service and whose VMs do not run. A run leaves
   /// them alone, unless it wipes them or has a wipe to finish.
   package func restingAgents(_ blueprint: Blueprint) -> [NodeName: DrainRecord] {
-    let named = Set(blueprint.request.wiping + blueprint.request.reimaging)
+    let named = Set(blueprint.request.wiping + blueprint.request.keepingDataDisks)
     return blueprint.identity.owned(among: domains).reduce(into: [:]) { agents, vm in
       let metadata = vm.metadata
       guard metadata.drain != nil, vm.record.state != .running, !named.contains(metadata.node),
-        !metadata.isPendingReplacement, !metadata.isReimaging, !metadata.awaitsInstallation,
+        !metadata.isPendingReplacement, !metadata.isWipingSystemDisk, !metadata.awaitsInstallation,
         blueprint.spec.node(metadata.node) != nil
       else { return }
       agents[metadata.node] = metadata.drain

@@ -9,7 +9,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
     case reinstalling
     case reinstalled
     /// The stage before `wipe --keep-data-disks` has erased the system disk.
-    case reimaging
+    case keepingDataDisks
   }
 
   package let node: NodeName
@@ -21,7 +21,7 @@ package struct UnfinishedWipe: Hashable, Sendable {
   /// The persistent volumes on the old disks in words, or nil if there are none.
   var volumes: String?
 
-  package var holdsOldVM: Bool { progress == .oldVMExists || progress == .reimaging }
+  package var holdsOldVM: Bool { progress == .oldVMExists || progress == .keepingDataDisks }
 
   /// The node's state, with one command to finish the wipe and, if possible, one to undo it.
   package var error: ForgeError {
@@ -36,10 +36,10 @@ package struct UnfinishedWipe: Hashable, Sendable {
           "it is reinstalled, and its old disks are kept",
           .run(["disks", "delete", disks], to: "finish it", erasing: "its old disks")
         )
-      case .reimaging:
+      case .keepingDataDisks:
         (
           "its data disks stay, and its system disk may not be erased yet",
-          .reimage("\(node)", to: "finish it")
+          .systemDiskWipe("\(node)", to: "finish it")
         )
       }
     let volumes = volumes.map { "\nthey hold \($0)" } ?? ""
@@ -81,8 +81,8 @@ package struct KeptData: Sendable {
     switch review.targets[node] {
     case .oldVM(let old)? where old.metadata.generation < generation:
       return wipes.append(UnfinishedWipe(node: node, progress: .oldVMExists, undo: undo))
-    case .vmToReimage?:
-      return wipes.append(UnfinishedWipe(node: node, progress: .reimaging, undo: undo))
+    case .vmLosingSystemDisk?:
+      return wipes.append(UnfinishedWipe(node: node, progress: .keepingDataDisks, undo: undo))
     case .disk(let disk)? where unused.contains(disk):
       former = disk
       undoable[disk.id] = undo
@@ -143,8 +143,8 @@ package struct KeptData: Sendable {
 }
 
 extension VMMetadata {
-  /// Whether the reimage can be undone, provided that the old system disk still exists.
-  var isReimageUndoable: Bool { awaitsNewSystemDisk && !awaitsInstallation }
+  /// Whether the system disk wipe can be undone, provided that the old system disk still exists.
+  var isSystemDiskWipeUndoable: Bool { awaitsNewSystemDisk && !awaitsInstallation }
 }
 
 extension ObservedCluster {
@@ -155,7 +155,7 @@ extension ObservedCluster {
       guard agent.role.isAgent else { return false }
       let vm = inventory.vm(of: agent.name)?.metadata
       if case .replace = inventory.transition(agent) { return true }
-      return vm?.isReimaging == true
+      return vm?.isWipingSystemDisk == true
         || vm?.awaitsInstallation != false
           && inventory.formerSystemDisk(of: agent.name)?.isLeftByWipe == true
     }

@@ -31,7 +31,7 @@ package struct AvailabilityGuards {
       return false
     }
     return switch request.action {
-    case .reimage, .power(.restart, _): true
+    case .systemDiskWipe, .power(.restart, _): true
     case .wipe(_, let extent): extent.lastStage > .machines
     // `up` is not refused while a master is unreachable, because it waits for that master as for
     // any other node.
@@ -83,10 +83,10 @@ package struct AvailabilityGuards {
   private func wipedNodes(after gate: StepKind) -> [NodeName] {
     guard applies, request.command == .wipe else { return [] }
     let erasures = plan.steps.filter {
-      [.remove, .reimage].contains($0.id.kind) && $0.requires.contains { $0.kind == gate }
+      [.remove, .systemDiskWipe].contains($0.id.kind) && $0.requires.contains { $0.kind == gate }
     }
     return erasures.compactMap(\.id.node).filter(
-      blueprint.replacement.nodes.union(request.reimaging).contains)
+      blueprint.replacement.nodes.union(request.keepingDataDisks).contains)
   }
 
   /// A refusal, before anything is recorded, to wipe nodes that are known to be unable to rejoin.

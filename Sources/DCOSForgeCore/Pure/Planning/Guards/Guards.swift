@@ -203,7 +203,7 @@ extension Request {
         ],
         disposition: .final)
     }
-    let erased = existing.filter(nodes.union(reimaging + undoing).contains)
+    let erased = existing.filter(nodes.union(keepingDataDisks + undoing).contains)
     guard erased.isEmpty else {
       return ForgeError(
         .refused, "cannot reimage a machine that dcosforge did not create",
@@ -211,7 +211,7 @@ extension Request {
         observed: "an existing machine in the cluster file", next: [.reimageMachine],
         disposition: .final)
     }
-    return reimaging.first { spec.node($0)?.role.isAgent == false }.map { other in
+    return keepingDataDisks.first { spec.node($0)?.role.isAgent == false }.map { other in
       ForgeError(
         .refused, "only agents can keep their data disks", on: other.description,
         observed:

@@ -14,7 +14,8 @@ struct RejoinGates {
     }
     guard hasEnsemble, blueprint.request.extent.lastStage >= .quorum else { return steps }
     let forced =
-      blueprint.request.force ? blueprint.replacement.nodes.union(blueprint.request.reimaging) : []
+      blueprint.request.force
+      ? blueprint.replacement.nodes.union(blueprint.request.keepingDataDisks) : []
     let takedowns = steps.indices.filter { index in
       let id = steps[index].id
       return id.node.map(forced.contains) == false

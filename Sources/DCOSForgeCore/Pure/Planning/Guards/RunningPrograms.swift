@@ -6,7 +6,7 @@ extension Plan {
   package var interruptedNodes: Set<NodeName> {
     let stopping = steps.filter { step in
       if case .stop(_, mode: .immediate) = step.action { return false }
-      return [.stop, .restart, .machine, .reimage].contains(step.id.kind)
+      return [.stop, .restart, .machine, .systemDiskWipe].contains(step.id.kind)
         && step.losses.contains { $0.key.kind == .powerOff }
     }
     return Set(stopping.compactMap(\.id.node))

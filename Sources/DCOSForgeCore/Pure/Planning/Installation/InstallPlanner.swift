@@ -42,22 +42,22 @@ struct InstallPlanner {
       // ip-detect runs before anything else, so that a machine that dcosforge did not create is
       // left unchanged if it has an unexpected address.
       let addressCheck = node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
-      steps.append(step(.prerequisites(node.name), reason: reason, requires: addressCheck))
+      steps.append(step(.prerequisites, node.name, reason: reason, requires: addressCheck))
     }
     let servesTime = blueprint.timeSettings(node).clientNetwork != nil
     if !isPrepared || servesTime, let reason = timeReason(nodeState) {
       let server = blueprint.timeSettings(node).servers.isEmpty ? nil : spec.bootstrap?.name
       steps.append(
         step(
-          .time(node.name), reason: reason,
+          .time, node.name, reason: reason,
           after: server == node.name ? [] : [StepID(.time, server)]))
     }
     if let reason = nodeState.installReason {
-      steps.append(step(.ipDetect(node.name), reason: reason))
+      steps.append(step(.ipDetect, node.name, reason: reason))
       if spansHosts {
         steps.append(
           step(
-            .reachPeers(node.name), reason: "must reach nodes on other hosts",
+            .reachPeers, node.name, reason: "must reach nodes on other hosts",
             after: placement.peers(of: node, in: spec).map { StepID(.reachable, $0.name) }))
       }
     }
@@ -102,7 +102,7 @@ struct InstallPlanner {
       // On a machine that dcosforge did not create, the prerequisites step checks the free space
       // before the installer is uploaded.
       let spaceCheck = nodeState.node.existing == nil ? [] : [StepID(.prerequisites, node)]
-      steps.append(step(.uploadInstaller(node), reason: reason, requires: spaceCheck))
+      steps.append(step(.uploadInstaller, node, reason: reason, requires: spaceCheck))
       steps.append(
         step(
           .generate(node, referenceNodes: referenceNodes, upgradesFrom: upgrade.releases.sorted()),
@@ -116,7 +116,7 @@ struct InstallPlanner {
         case false?: "record the checksums of the install files"
         case true?: "nodes fetch the newly generated files"
         }
-      steps.append(step(.serve(node), reason: nodeState.missingFactsReason ?? reason))
+      steps.append(step(.serve, node, reason: nodeState.missingFactsReason ?? reason))
     }
     return steps
   }
@@ -127,15 +127,15 @@ struct InstallPlanner {
     let agents =
       due.filter { $0.node.role == .agent } + due.filter { $0.node.role == .publicAgent }
     var steps = due.flatMap { nodeState in
-      [StepAction.fetch(nodeState.node.name), .preflight(nodeState.node.name)].map {
-        step($0, reason: nodeState.installReason ?? "")
+      [StepKind.fetch, .preflight].map {
+        step($0, nodeState.node.name, reason: nodeState.installReason ?? "")
       }
     }
     steps += stagingSteps(due)
     if !due.isEmpty, spec.bootstrap == nil {
       steps.append(step(.verifyServed, reason: "new nodes install from \(spec.bootstrapURL)"))
     }
-    steps += masters.map { step(.installMaster($0.node.name), reason: $0.installReason ?? "") }
+    steps += masters.map { step(.installMaster, $0.node.name, reason: $0.installReason ?? "") }
     guard
       !due.isEmpty || needsQuorumVerification || !upgrade.nodes.isEmpty
         || !nodeStates.startingMasterSteps.isEmpty
@@ -157,7 +157,7 @@ struct InstallPlanner {
     let masters = due.masters.map { StepID(.stagePackages, $0.node.name) }
     return due.filter { $0.facts?.dcos != .installing }.map {
       step(
-        .stagePackages($0.node.name), reason: $0.installReason ?? "",
+        .stagePackages, $0.node.name, reason: $0.installReason ?? "",
         after: $0.node.role.isAgent ? masters : [])
     }
   }
@@ -174,11 +174,11 @@ struct InstallPlanner {
       let isCanary = node.name == canary
       return [
         step(
-          .installAgent(node.name), reason: nodeState.installReason ?? "",
+          .installAgent, node.name, reason: nodeState.installReason ?? "",
           requires: isCanary ? [] : canary.map { [StepID(.join, $0)] } ?? [],
           after: node.role == .publicAgent ? privateJoins : []),
         step(
-          .join(node.name),
+          .join, node.name,
           reason: isCanary
             ? "canary: the other agents wait for it" : "must register with the leading master"),
       ]
@@ -211,7 +211,7 @@ struct InstallPlanner {
       var lastMaster: [StepID] = []
       return nodeStates.compactMap { nodeState -> PlannedStep? in
         let node = nodeState.node
-        let action: StepAction = isAfter ? .postScripts(node.name) : .preScripts(node.name)
+        let action = StepAction.plain(StepID(isAfter ? .postScripts : .preScripts, node.name))
         let due = blueprint.scripts(phase, on: node).filter {
           nodeState.facts?.scripts.contains($0.digest) != true
         }

@@ -34,10 +34,10 @@ struct TrialPlanner {
   private var mayHavePendingRestore: Bool {
     let mastersAreNew = nodeStates.allSatisfy { $0.node.role != .master || $0.installReason != nil }
     let agentsStay = nodeStates.contains { $0.node.role.isAgent && $0.installReason == nil }
-    let hasOtherReimage = owned.contains {
-      $0.metadata.isReimaging && uninspected.contains($0.metadata.node)
+    let hasOtherSystemDiskWipe = owned.contains {
+      $0.metadata.isWipingSystemDisk && uninspected.contains($0.metadata.node)
     }
-    return hasLostMajority || (mastersAreNew && agentsStay) || hasOtherReimage
+    return hasLostMajority || (mastersAreNew && agentsStay) || hasOtherSystemDiskWipe
   }
 }
 

@@ -42,8 +42,8 @@ struct LossAssessor {
       }
     case .disks:
       guard let metadata = vm?.metadata, metadata.role.isAgent else { return [] }
-      let isReimaged = metadata.isReimaging || request.reimaging.contains(node)
-      return interruptionIfInUse("the Mesos agent" + (isReimaged ? "" : "; tasks keep running"))
+      let keepsDataDisks = metadata.isWipingSystemDisk || request.keepingDataDisks.contains(node)
+      return interruptionIfInUse("the Mesos agent" + (keepsDataDisks ? "" : "; tasks keep running"))
     case .prerequisites:
       if case .facts(let facts)? = observed.nodes[node],
         facts.prerequisites.filter(\.needsFix).map(\.item) == [Prerequisites.dockerLock]
@@ -120,7 +120,7 @@ struct LossAssessor {
       }
   }
 
-  func losses(reimaging vm: VM, volumes ids: [String]) -> [Loss] {
+  func losses(keepingDataDisks vm: VM, volumes ids: [String]) -> [Loss] {
     let name = vm.metadata.node
     let system = inventory.blueprint.identity.disks(of: vm)[0]
     let contents = [

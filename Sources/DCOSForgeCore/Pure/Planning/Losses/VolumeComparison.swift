@@ -41,8 +41,8 @@ package struct VolumeComparison: Sendable {
     for (name, address) in agents where !withoutVM.contains(name) {
       let vm = vmOfNode[name]
       var volumes = observed.checkpointedVolumes[name]
-      // During a reimage, the checkpoint reaches the new system disk late.
-      if vm?.isReimaging == true, volumes?.isEmpty == true { volumes = nil }
+      // During a system disk wipe, the checkpoint reaches the new system disk late.
+      if vm?.isWipingSystemDisk == true, volumes?.isEmpty == true { volumes = nil }
       guard volumes != nil || vm?.hasNeverJoined != true else { continue }
       // Only Mesos lists the volumes of an agent's resource providers (`needCheckpointing`).
       let listed = observed.listedAgents?.agents(at: address) ?? []

@@ -20,9 +20,9 @@ struct HypervisorPlanner {
   func infrastructureSteps(on name: String) -> [PlannedStep] {
     var steps: [PlannedStep] = []
     if let reason = networkReason(on: name) {
-      steps.append(step(.network(on: name), reason: reason))
+      steps.append(step(.network, on: name, reason: reason))
     }
-    if let reason = poolReason(on: name) { steps.append(step(.pool(on: name), reason: reason)) }
+    if let reason = poolReason(on: name) { steps.append(step(.pool, on: name, reason: reason)) }
     return steps
   }
 
@@ -45,7 +45,7 @@ struct HypervisorPlanner {
       }
       if count > 0 {
         steps.append(
-          step(.autostart(on: name), reason: "\(isOn ? "enable" : "disable") for \(count.of("VM"))")
+          step(.autostart, on: name, reason: "\(isOn ? "enable" : "disable") for \(count.of("VM"))")
         )
       }
     }
@@ -61,7 +61,7 @@ struct HypervisorPlanner {
         inventory.pool(on: name) == nil || inventory.hypervisors[name]?.poolContents != nil
       steps.append(
         step(
-          .baseImage(on: name),
+          .baseImage, on: name,
           reason: isPoolListed ? "the image is not in the pool" : "the image may not be in the pool"
         ))
     }
@@ -147,7 +147,7 @@ extension Placement {
       fixedHypervisors[node.name] = own.hypervisor
       let transition = blueprint.transition(node, among: candidates)
       let keepsDisks =
-        own.metadata?.isReimaging == true && own.metadata?.isPendingReplacement == false
+        own.metadata?.isWipingSystemDisk == true && own.metadata?.isPendingReplacement == false
       if transition.createsVM, transition != .create, !keepsDisks { recreatedNodes.append(node) }
     }
     let masters = spec.nodes(.master)

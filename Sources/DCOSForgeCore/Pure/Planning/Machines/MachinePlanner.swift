@@ -109,10 +109,8 @@ struct MachinePlanner {
     metadata.lifecycle = VMLifecycle(
       keeping: nodeState.storage.kept.map(\.serial), replacesLostDisks: nodeState.replacesDisks,
       awaitsQuorum: metadata.awaitsQuorumVerification && !nodeState.keepsMasterData)
-    metadata.agentID = nodeState.storage.metadata?.agentID
-    metadata.replacedDisk =
-      nodeState.replacesDisks
-      ? nodeState.storage.system.id.name : nodeState.storage.metadata?.replacedDisk
+    metadata.replacedDisk = nodeState.replacesDisks ? nodeState.storage.system.id.name : nil
+    metadata.inherit(from: nodeState.storage.metadata, keeping: .data)
     return .newSystemDisk(name, metadata: metadata)
   }
 

@@ -74,8 +74,7 @@ extension Blueprint {
     let parts = [.image, .boot, .disk, .range, .resolvers, .domain, .login].map { made[$0] ?? "" }
     var preparation = preparation(node)
     if preparation.role != .bootstrap { preparation.role = .agent }
-    let scripts =
-      [NodeTask.prepare(preparation), .seal].map(\.script) + (staged ? ["staged"] : [])
+    let scripts = [preparation.script, SealRequest().script] + (staged ? ["staged"] : [])
     let key = Self.digest(parts + wanted.userKeys + [baseVolume.name] + scripts)
     return PreparedLayer(key: Self.short(key), capacity: node.size.disk, over: baseVolume)
   }

@@ -19,7 +19,7 @@ struct RemovalPlanner {
     if needsQuorumGuard(nodeState) {
       steps.append(
         step(
-          .quorumGuard(node.name), reason: "the other masters must keep the quorum without it",
+          .quorumGuard, node.name, reason: "the other masters must keep the quorum without it",
           requires: agentSteps(before: node), after: startingMasterSteps))
     }
     let isFull = erasure.erasesDisksFirst(for: node.name)
@@ -59,7 +59,7 @@ struct RemovalPlanner {
   private func mesosSteps(_ nodeState: NodeState) -> [PlannedStep] {
     let name = nodeState.node.name
     let former = erasure.agents(of: nodeState)
-    let drain = step(.drain(name), reason: "drain tasks before removal", after: startingMasterSteps)
+    let drain = step(.drain, name, reason: "drain tasks before removal", after: startingMasterSteps)
     // If the disks go first, `remove` marks the agent gone. The drain proves that Mesos responds.
     if erasure.erasesDisksFirst(for: name), !former.isEmpty { return [drain] }
     let hasTasks =
@@ -161,7 +161,7 @@ struct RemovalPlanner {
     guard case .cluster = request.extent, request.command.canRunStep(.retire) else { return [] }
     return inventory.departed.filter(\.metadata.mayRetire).map { (_, metadata) in
       step(
-        .retire(metadata.node), reason: "removed from the cluster file; its disks are kept",
+        .retire, metadata.node, reason: "removed from the cluster file; its disks are kept",
         requires: everything)
     }
   }
@@ -176,7 +176,7 @@ extension Plan {
     let drained = ClusterIdentity(spec).owned(among: domains).filter { record, metadata in
       agents.contains(metadata.node) && record.state == .running
         && metadata.has(.reactivation) && metadata.drain == nil && !metadata.isPendingReplacement
-        && !metadata.isReimaging
+        && !metadata.isWipingSystemDisk
     }.map(\.metadata)
     let addresses = Dictionary(drained.map { ($0.node, $0.address) }) { first, _ in first }
     spec.nodes = spec.nodes.map { node in
@@ -187,7 +187,8 @@ extension Plan {
     let limit = spec.limits.join
     self.init(
       steps: addresses.keys.sorted().map {
-        PlannedStep(.reactivate($0), reason: "drained, but not taken down", limit: limit)
+        PlannedStep(
+          .plain(StepID(.reactivate, $0)), reason: "drained, but not taken down", limit: limit)
       })
   }
 }

@@ -26,7 +26,8 @@ struct UndoPlanner {
     for node in nodes {
       switch review.targets[node] {
       case .oldVM(let vm): generations[node] = vm.metadata.generation
-      case .vmToReimage: steps.append(step(.resumeAgent(node), reason: "keeps its system disk"))
+      case .vmLosingSystemDisk:
+        steps.append(step(.resumeAgent, node, reason: "keeps its system disk"))
       case .disk(let disk):
         generations[node] = disk.generation
         steps += inventory.vm(of: node).map { removalSteps(of: $0, returningTo: disk) } ?? []
@@ -66,7 +67,7 @@ struct UndoPlanner {
       id != disk.metadata?.agentID, inventory.hasRunningQuorum(),
       !request.undoing.contains(where: { spec.node($0)?.role == .master })
     else { return [labelingLossesAsNewVM(remove)] }
-    let drains = request.force ? [] : [step(.drain(name), reason: "the new agent leaves Mesos")]
+    let drains = request.force ? [] : [step(.drain, name, reason: "the new agent leaves Mesos")]
     remove.action = .remove(name, markingGone: [FormerAgent(vm, id: id)])
     remove.losses.append(.markGone(name))
     remove.requires += drains.map(\.id)

@@ -8,12 +8,12 @@ struct UndoReview {
     /// The VM that the wipe has not removed yet.
     case oldVM(VM)
     /// The VM whose system disk `wipe --keep-data-disks` has not erased yet.
-    case vmToReimage(VM)
+    case vmLosingSystemDisk(VM)
     case disk(KeptDisk)
 
     var metadata: VMMetadata? {
       switch self {
-      case .oldVM(let vm), .vmToReimage(let vm): vm.metadata
+      case .oldVM(let vm), .vmLosingSystemDisk(let vm): vm.metadata
       case .disk(let disk): disk.metadata
       }
     }
@@ -52,7 +52,7 @@ struct UndoReview {
       let system = inventory.blueprint.identity.disks(of: vm)[0].id
       let hasDisk = inventory.presence(of: system) != .missing
       if vm.metadata.isPendingReplacement, hasDisk || vm.record.state.isOn { return .oldVM(vm) }
-      if vm.metadata.isReimageUndoable, hasDisk { return .vmToReimage(vm) }
+      if vm.metadata.isSystemDiskWipeUndoable, hasDisk { return .vmLosingSystemDisk(vm) }
     }
     return inventory.formerSystemDisk(of: node).map(Target.disk)
   }
@@ -77,7 +77,7 @@ struct UndoReview {
         next: first + [.run("disks", to: "list the old disks, which stay until you delete them")],
         note: force, disposition: .final)
     }
-    if vm.metadata.isReimaging {
+    if vm.metadata.isWipingSystemDisk {
       return refused(
         "has not finished getting its new system disk", "its data disks are in use",
         first: [.run("up", to: "finish that first")])
@@ -143,7 +143,7 @@ struct UndoReview {
 extension ObservedCluster {
   func hasNeverJoined(_ vm: VMMetadata) -> Bool {
     guard !vm.hasNeverJoined else { return true }
-    guard vm.awaitsInstallation, vm.agentID == nil, !vm.isReimaging,
+    guard vm.awaitsInstallation, vm.agentID == nil, !vm.isWipingSystemDisk,
       case .facts(let facts)? = nodes[vm.node]
     else { return false }
     return !facts.dcos.isFinished && facts.dcos != .installing

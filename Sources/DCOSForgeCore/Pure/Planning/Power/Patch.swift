@@ -24,7 +24,7 @@ package struct Patch: Hashable, Sendable {
 
   /// Returns the VM's record if it is of this command, and was valid at some time in `period`.
   package func record(in metadata: VMMetadata, during period: ClosedRange<Int64>) -> PatchRecord? {
-    guard let found = metadata.patch, found.digest == record(at: 0)?.digest,
+    guard let found = metadata.lifecycle.patch, found.digest == record(at: 0)?.digest,
       (period.lowerBound - Self.recordLifetime...period.upperBound + 60).contains(found.time)
     else { return nil }
     return found

@@ -1,5 +1,4 @@
 import ForgeModel
-import ForgeSupport
 
 /// The planner for runs that only start, stop or restart VMs.
 struct PowerPlanner {
@@ -107,7 +106,7 @@ struct PowerPlanner {
     let names = Set(agents)
     let selected = vms.filter { names.contains($0.node.name) }
     let steps = selected.map { agent in
-      var drain = step(.drain(agent.node.name), reason: "keep it out of service")
+      var drain = step(.drain, agent.node.name, reason: "keep it out of service")
       if agent.transition != .keep { drain.losses = [] }
       return drain
     }
@@ -129,7 +128,7 @@ struct PowerPlanner {
     let steps =
       infrastructureSteps(stopped)
       + (stopped + running).flatMap(starts.steps).filter { $0.id.kind != .reactivate }
-    let returns = agents.map { step(.reactivate($0), reason: "return it to service") }
+    let returns = agents.map { step(.reactivate, $0, reason: "return it to service") }
     return powerPlan(
       steps + returns, of: names,
       refusals: stopped.compactMap(startRefusal) + hostChecks.refusals(starting: stopped)
@@ -152,7 +151,7 @@ struct PowerPlanner {
       serving.filter { !names.contains($0.node.name) && $0.drain == nil }.map(\.node.role))
     guard inventory.hasRunningQuorum() else { return [] }
     return serving.map(\.node).filter { names.contains($0.name) && roles.contains($0.role) }.map {
-      step(.drain($0.name), reason: "move its tasks first")
+      step(.drain, $0.name, reason: "move its tasks first")
     }
   }
 
@@ -163,7 +162,7 @@ struct PowerPlanner {
     guard request.patch.check != nil else { return [] }
     let running = Set(selected.filter { $0.transition == .keep }.map(\.node.name))
     let first = restarts.compactMap(\.id.node).first(where: running.contains)
-    return first.map { [step(.check($0), reason: "must pass before the first restart")] } ?? []
+    return first.map { [step(.check, $0, reason: "must pass before the first restart")] } ?? []
   }
 
   private func unselectedAgents(_ selected: Set<NodeName>) -> Set<NodeName> {

@@ -1,6 +1,5 @@
 package import ForgeModel
 import ForgeNodeProtocol
-import ForgeSupport
 
 struct RestartPlanner {
   let blueprint: Blueprint
@@ -15,7 +14,7 @@ struct RestartPlanner {
     return nodeStates.filter {
       $0.awaitsRejoin && !$0.needsRollingRestart && $0.node.role != .bootstrap
         && $0.installReason == nil
-    }.map { step(.rejoin($0.node.name), reason: "not seen back since it was resized") }
+    }.map { step(.rejoin, $0.node.name, reason: "not seen back since it was resized") }
   }
 
   /// Returns the restarts: the bootstrap node, one master at a time, then the agents in batches.

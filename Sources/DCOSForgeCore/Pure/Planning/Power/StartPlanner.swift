@@ -57,23 +57,23 @@ struct StartPlanner {
       let mayBeDrained =
         node.role.isAgent && blueprint.spec.dcos.version.honorsMaintenance && nodeState.drain == nil
         && nodeState.storage.metadata?.has(.gone) != true
-      return [step(.disks(node.name), reason: "mount the kept disks, and grow them if need be")]
+      return [step(.disks, node.name, reason: "mount the kept disks, and grow them if need be")]
         + (mayBeDrained && nodeState.isAssumedInstalled
-          ? [step(.reactivate(node.name), reason: "it may have been drained")] : [])
+          ? [step(.reactivate, node.name, reason: "it may have been drained")] : [])
     }
     if transition.createsVM, nodeState.keepsDataDisks {
       let more = node.role.isAgent ? ", and restore the checkpoint" : ""
-      return [step(.disks(node.name), reason: "mount the kept disks" + more)]
+      return [step(.disks, node.name, reason: "mount the kept disks" + more)]
     }
     guard !transition.createsVM else {
       let disks = DataDisk.text(node.size.dataDisks)
-      return disks.map { [step(.disks(node.name), reason: "format and mount \($0)")] } ?? []
+      return disks.map { [step(.disks, node.name, reason: "format and mount \($0)")] } ?? []
     }
     var steps: [PlannedStep] = []
     let isResized =
       nodeState.facts == nil && transition.appliedChanges.contains(where: \.needsFileSystemChange)
     if nodeState.vm?.metadata.awaitsDiskSetup == true || isResized {
-      steps.append(step(.disks(node.name), reason: "mount new disks and grow the file systems"))
+      steps.append(step(.disks, node.name, reason: "mount new disks and grow the file systems"))
     }
     if let state = nodeState.vm?.record.state, state == .paused || state == .saved {
       steps.append(
@@ -81,7 +81,7 @@ struct StartPlanner {
     }
     if nodeState.vm?.metadata.awaitsReactivation == true, nodeState.facts?.dcos.isFinished != false
     {
-      steps.append(step(.reactivate(node.name), reason: "drained by an earlier run"))
+      steps.append(step(.reactivate, node.name, reason: "drained by an earlier run"))
     }
     return steps
   }

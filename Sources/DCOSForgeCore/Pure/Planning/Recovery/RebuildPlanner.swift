@@ -1,4 +1,3 @@
-import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
@@ -95,10 +94,10 @@ struct RebuildPlanner {
     }
     return steps
       + names.flatMap { name in
-        var resume = step(.resumeServices(name), reason: "start the services")
+        var resume = step(.resumeServices, name, reason: "start the services")
         if name == names.first { resume.losses = volumes }
         return [
-          resume, step(.finishRebuild(name), reason: "until then, repair resumes the rebuild"),
+          resume, step(.finishRebuild, name, reason: "until then, repair resumes the rebuild"),
         ]
       }
   }
@@ -126,7 +125,7 @@ struct RebuildPlanner {
       .compareVolumes(agents: agents, with: .survivors(loss.survivors)),
       reason: "an app may have been deployed since the plan")
     return [save, compare]
-      + loss.lost.map { step(.fenceMaster($0), reason: "an empty master must not vote") }
+      + loss.lost.map { step(.fenceMaster, $0, reason: "an empty master must not vote") }
       + spec.nodes(.master).map { step(.stageBackup($0.name), reason: "copy the survivor's data") }
   }
 
@@ -136,7 +135,7 @@ struct RebuildPlanner {
       "what the newest surviving replica lacks"
       + (stores.contains(.users) ? ", and the IAM database" : "")
     var steps = masters.map { master in
-      var replace = step(.replaceData(master), reason: "all masters start with the same data")
+      var replace = step(.replaceData, master, reason: "all masters start with the same data")
       replace.losses = [
         Loss(.interrupt, .services, of: master, "DC/OS's services, on all masters at once"),
         Loss(.erase, .data, of: master, erased),
@@ -150,7 +149,7 @@ struct RebuildPlanner {
     }
     return steps
       + clients.map { node in
-        var restart = step(.restartClients(node), reason: "they have cached the replaced data")
+        var restart = step(.restartClients, node, reason: "they have cached the replaced data")
         let services = masters.contains(node) ? "logins" : "Calico's daemons"
         restart.losses = [Loss(.interrupt, .services, of: node, "\(services), for a restart")]
         return restart

@@ -8,7 +8,7 @@ struct RepairPlanner {
   func plan(_ problems: [Problem], awaitsHealth: Bool) -> Plan {
     var steps = problems.compactMap { problem -> PlannedStep? in
       if problem.resolution == .restartDNS {
-        return spec.hypervisors.first.map { step(.network(on: $0.name), reason: problem.seen) }
+        return spec.hypervisors.first.map { step(.network, on: $0.name, reason: problem.seen) }
       }
       guard let node = problem.node.flatMap(spec.node) else { return nil }
       switch problem.resolution {
@@ -21,8 +21,8 @@ struct RepairPlanner {
             Loss(.detach, .data, of: node.name, "changes that the intact masters missed"))
         }
         return step
-      case .repairEpoch: return step(.repairEpoch(node.name), reason: problem.seen)
-      case .reregister: return step(.resetAgent(node.name), reason: problem.seen)
+      case .repairEpoch: return step(.repairEpoch, node.name, reason: problem.seen)
+      case .reregister: return step(.resetAgent, node.name, reason: problem.seen)
       case .copyLog:
         let masters = [node.name] + problem.recipients
         var step = step(.copyReplicatedLog(masters: masters), reason: problem.seen)

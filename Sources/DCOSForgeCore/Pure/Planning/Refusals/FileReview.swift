@@ -75,7 +75,7 @@ struct FileReview {
       guard let fault else { return }
       if stops() { refusals.append(fault) } else { warnings.append(fault.description) }
     }
-    let createsDisks = !new.isEmpty || kinds.contains(.reimage)
+    let createsDisks = !new.isEmpty || kinds.contains(.systemDiskWipe)
     add(wanted.image.damage, stops: kinds.contains(.baseImage) && createsDisks)
     // If an installer that was recovered from the nodes is undamaged but still has an error, it is
     // for another version, so the cluster cannot have been installed from it.

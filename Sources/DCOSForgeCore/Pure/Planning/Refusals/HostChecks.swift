@@ -1,6 +1,5 @@
 import ForgeHealth
 package import ForgeModel
-import ForgeNodeProtocol
 
 package struct HostCheck: Hashable, Sendable {
   /// The subject of a check. `doctor` prints the raw value as its name.

@@ -1,5 +1,4 @@
 import ForgeModel
-import ForgeSupport
 
 /// A review that refuses a changed base image, because the change may be an accident. Once nodes
 /// have begun to move to the new image, a VM on another image only gets a warning, because the only
@@ -38,7 +37,8 @@ struct ImageReview {
   /// Returns the command that gives the node a new system disk, or nil for the only master.
   private func reimageRemedy(_ metadata: VMMetadata, naming name: String) -> Remedy? {
     if metadata.role == .master, inventory.spec.nodes(.master).count == 1 { return nil }
-    return metadata.role.isAgent && !metadata.dataDisks.isEmpty ? .reimage(name) : .wipe(name)
+    return metadata.role.isAgent && !metadata.dataDisks.isEmpty
+      ? .systemDiskWipe(name) : .wipe(name)
   }
 
   var refusals: [ForgeError] {

@@ -26,8 +26,8 @@ struct KeptDiskReview {
     // the host keys match, `adopt` may have recovered that key and authorized a newer user key.
     if metadata.parts[.hostKey] != HostKey.line(of: seed.hostKey) {
       // A rotation does not rewrite the seed image.
-      if !blueprint.wanted.keys.formerUserLines.isEmpty {
-        metadata.nextHostKey = metadata.parts[.hostKey]
+      if !blueprint.wanted.keys.formerUserLines.isEmpty, let line = metadata.parts[.hostKey] {
+        try? metadata.apply(.hostKeyOffered(line: line))
       }
       metadata.parts[.hostKey] = HostKey.line(of: seed.hostKey)
       metadata.parts[.userKey] = Blueprint.userKeyPart([seed.userPublicLine])
@@ -47,15 +47,9 @@ struct KeptDiskReview {
     metadata.lifecycle = VMLifecycle(
       node, returningTo: former?.lifecycle, awaitsQuorum: current?.awaitsQuorumVerification == true,
       lostAllBut: serials)
-    metadata.parts[.hostKey] = former?.parts[.hostKey]
-    metadata.parts[.userKey] = former?.parts[.userKey] ?? metadata.parts[.userKey]
-    metadata.userKeys = former?.userKeys ?? metadata.userKeys
-    metadata.nextHostKey = former?.nextHostKey
-    metadata.agentID = former?.agentID
-    metadata.drain = former?.drain
-    metadata.replacedDisk = former?.replacedDisk
-    metadata.parts[.image] = former?.parts[.image] ?? metadata.parts[.image]
-    if let former { metadata.preserveLiveSettings(of: former) }
+    metadata.parts[.hostKey] = nil
+    metadata.replacedDisk = nil
+    metadata.inherit(from: former, keeping: .all)
     if current == nil, disks(of: node).allSatisfy({ $0.metadata == nil }) {
       // Without stored metadata, the disk's authorized keys and DNS resolvers are unknown until
       // dcosforge has set them again.
@@ -127,7 +121,8 @@ struct KeptDiskReview {
     }
     let lasting =
       isReinstalled
-      ? formerMetadata(of: node)?.changes(preventingReimageTo: blueprint.metadata(node)) ?? []
+      ? formerMetadata(of: node)?.changes(preventingSystemDiskWipeTo: blueprint.metadata(node))
+        ?? []
       : changesRequiringReimage(of: node).filter { !isTolerated($0) }
     var changes = lasting.filter { $0.need != .keys }.map(\.description)
     if disks(of: node).allSatisfy({ $0.metadata == nil }) {

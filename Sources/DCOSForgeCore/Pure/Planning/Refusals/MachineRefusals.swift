@@ -67,8 +67,8 @@ struct MachineRefusals {
     if nodeState.node.existing != nil {
       return existingRefusal(nodeState, nodeState.vm?.record) ?? addressRefusal(nodeState.node)
     }
-    let reimages = ReimageRefusals(inventory: inventory)
-    if let refusal = reimages.reimageRefusal(nodeState) { return refusal }
+    let diskWipes = SystemDiskWipeRefusals(inventory: inventory)
+    if let refusal = diskWipes.refusal(nodeState) { return refusal }
     if nodeState.outcome != .intact, let refusal = MissingDiskReview(nodeState, inventory).refusal {
       return absence.runningElsewhereRefusal(nodeState) ?? refusal
     }
@@ -107,7 +107,8 @@ struct MachineRefusals {
           "\($0.description) needs \($0.need.text): \($0.reason)"
         }
         .joined(separator: "\n"),
-        next: reimages.offeringReimage(in: Self.remedies(need, nodeState.node.name), nodeState))
+        next: diskWipes.offeringToKeepDataDisks(
+          in: Self.remedies(need, nodeState.node.name), nodeState))
     case .remake:
       return MissingDiskReview(nodeState, inventory).interruptedDiskReplacementRefusal
         ?? creationRefusal(nodeState)
@@ -244,7 +245,7 @@ struct MachineRefusals {
   }
 
   private func canDefer(_ changes: [MachineChange]) -> Bool {
-    !(inventory.replacement.nodes.isEmpty && request.reimaging.isEmpty)
+    !(inventory.replacement.nodes.isEmpty && request.keepingDataDisks.isEmpty)
       && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }
   }
 }

@@ -2,7 +2,6 @@ import ForgeDCOS
 import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
-import ForgeSupport
 
 /// A planner that applies changed Mesos attributes to one agent at a time.
 struct AttributePlanner {
@@ -32,7 +31,7 @@ struct AttributePlanner {
         default: "no restart needed"
         }
       let subject = changes.isEmpty ? "set on the node, not confirmed yet" : changes.brief
-      var step = step(.attributes(name), reason: "\(subject); \(effect)", requires: previous)
+      var step = step(.attributes, name, reason: "\(subject); \(effect)", requires: previous)
       if restart != nil { step.losses = [Loss(.interrupt, .services, of: name, "the Mesos agent")] }
       if restart == .replace {
         step.losses += [.tasks(on: name, nodeState.agent), .agentID(of: name)]

@@ -11,10 +11,10 @@ struct SettingsPlanner {
 
   func steps(_ nodeState: NodeState) -> [PlannedStep] {
     let reasons = [
-      (StepAction.authorizedKeys(nodeState.node.name), keysReason(nodeState)),
-      (.resolvers(nodeState.node.name), resolversReason(nodeState)),
+      (StepKind.authorizedKeys, keysReason(nodeState)), (.resolvers, resolversReason(nodeState)),
     ]
-    return reasons.compactMap { action, reason in reason.map { step(action, reason: $0) } }
+    return reasons.compactMap { kind, why in why.map { step(kind, nodeState.node.name, reason: $0) }
+    }
   }
 
   private func keyChange(_ nodeState: NodeState) -> KeyChange? {

@@ -1,6 +1,5 @@
 import ForgeModel
 import ForgeNodeProtocol
-import ForgeSupport
 
 /// A planner for the restarts that put a changed proxy or CA certificates to use on running nodes.
 struct SitePlanner {

@@ -67,7 +67,7 @@ package struct SnapshotCatalog {
     }
     let whole = Set(
       machines.filter {
-        $0.metadata.hasCompletedFirstBoot && !$0.metadata.isReimaging
+        $0.metadata.hasCompletedFirstBoot && !$0.metadata.isWipingSystemDisk
       }.map(
         \.metadata.node))
     if let node = spec.nodes.first(where: { !whole.contains($0.name) }) {

@@ -1,6 +1,5 @@
 import ForgeDCOS
 import ForgeModel
-import ForgeNodeProtocol
 
 /// A decision on which nodes need an upgrade, and whether each change is allowed.
 package struct UpgradeDecision: Sendable {

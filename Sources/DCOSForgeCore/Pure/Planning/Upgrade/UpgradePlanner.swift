@@ -121,7 +121,7 @@ struct UpgradePlanner {
     let masters = upgrade.nodes.filter { $0.role == .master }
     let reason = upgrade.summary(to: spec.dcos.version)
     var steps = upgrade.nodes.map {
-      step(.fetchPackages($0.name), reason: "download ahead of the upgrade")
+      step(.fetchPackages, $0.name, reason: "download ahead of the upgrade")
     }
     steps += ipDetectSteps
     // An upgrade that has already begun skips the initial health check and the backup, because a
@@ -158,7 +158,7 @@ struct UpgradePlanner {
       else { return nil }
       let changes = GenerationInputs(text: record).changes(to: wanted)
       guard changes.contains(where: { $0.name.contains("detect") }) else { return nil }
-      return step(.ipDetect(nodeState.node.name), reason: "the node must keep its address")
+      return step(.ipDetect, nodeState.node.name, reason: "the node must keep its address")
     }
   }
 
@@ -231,13 +231,15 @@ extension UpgradeDecision {
     self.init(
       observed.installations(on: staying), wanted: blueprint.generation.inputs,
       generated: observed.generatedNodes,
-      hasBegun: Self.isReimagingMidUpgrade(nodeStates, blueprint),
+      hasBegun: Self.isWipingSystemDiskMidUpgrade(nodeStates, blueprint),
       canRollBack: Self.canRollBack(to: blueprint.spec.dcos.version, masters))
   }
 
   /// Returns whether a node on which the upgrade failed is being recreated. The bootstrap node may
   /// then have the only record of the upgrade.
-  private static func isReimagingMidUpgrade(_ nodeStates: [NodeState], _ blueprint: Blueprint)
+  private static func isWipingSystemDiskMidUpgrade(
+    _ nodeStates: [NodeState], _ blueprint: Blueprint
+  )
     -> Bool
   {
     let generated = nodeStates.first { $0.node.role == .bootstrap }?.facts?.generated

@@ -46,6 +46,8 @@ package struct SimulatedEnsemble: Sendable {
   var markingGone: Set<String> = []
   /// The highest number in an agent ID at each address, because Mesos never reuses an ID.
   var agentNumbers: [IPv4Address: Int] = [:]
+  /// The number that has registered last, which is a lower one after `wipe --undo`.
+  var lastNumbers: [IPv4Address: Int] = [:]
 
   /// The DC/OS versions that any master has run as the Mesos leader.
   package internal(set) var led: Set<DCOSVersion> = []
@@ -60,8 +62,8 @@ package struct SimulatedEnsemble: Sendable {
 extension SimulatedWorld {
   func agentID(_ address: IPv4Address) -> String {
     let node = disk(at: address).flatMap { machines[$0] }
-    let number =
-      (node?.hasRegistered == true ? node?.agentNumber : ensemble.agentNumbers[address]) ?? 0
+    let last = ensemble.lastNumbers[address] ?? ensemble.agentNumbers[address]
+    let number = (node?.hasRegistered == true ? node?.agentNumber : last) ?? 0
     return "S-\(address)" + (number == 0 ? "" : "-\(number)")
   }
 
@@ -273,6 +275,7 @@ extension SimulatedWorld {
     machines[disk]?.attributes.checkpoint = (node.attributes.running, node.boots)
     machines[disk]?.agentNumber = number
     ensemble.agentNumbers[address] = max(highest, number)
+    ensemble.lastNumbers[address] = number
     ensemble.admitted[agentID(address)] = (disk, number)
     emit(.registered(node.name))
     launchResidentApps()

@@ -1,5 +1,4 @@
 import ForgeDCOS
-import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport

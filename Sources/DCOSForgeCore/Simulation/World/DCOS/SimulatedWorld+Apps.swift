@@ -1,4 +1,3 @@
-import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
@@ -149,5 +148,11 @@ extension SimulatedWorld {
         NodePort($0.address, SimulatedApp.port + $0.launch) == target && serves($0, of: app)
       }
     }
+  }
+}
+
+extension KillRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.milliseconds(200)) { .printed(KillReport.text($0.kill(path, through: $1))) }
   }
 }

@@ -72,6 +72,13 @@ extension SimulatedWorld {
   }
 }
 
+extension AttributeRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.seconds(3)) { $0.setAttributes(self, on: $1.disk) }
+    return .done()
+  }
+}
+
 extension SimulatedCluster {
   /// Simulates an attribute that was set by hand, and that the agent has registered with.
   package func setAttribute(_ name: String, to value: String, on agent: NodeName) {

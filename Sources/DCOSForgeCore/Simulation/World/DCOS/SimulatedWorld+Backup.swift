@@ -21,32 +21,6 @@ package struct SimulatedData: Hashable, Sendable {
 extension SimulatedWorld {
   private static let restoreFence = "dcosforge: a restore is in progress"
 
-  private static let backupPath = "/var/lib/dcosforge/backup.tar.gz"
-
-  func backedUp(_ request: BackupRequest, _ node: SimulatedNode) -> CommandResult {
-    if request.isOffline,
-      node.data.isEmpty || node.installedRole == nil
-        || faults.contains(.zooKeeperCorrupt(node.name))
-    {
-      return Self.printed(
-        BackupReport.text(.init(status: 69, path: "", sum: "", size: 0, log: "no data")))
-    }
-    let content = node.files[Self.backupPath]
-    return Self.printed(
-      BackupReport.text(
-        .init(
-          status: 0, path: Self.backupPath,
-          sum: content.map { SimulatedCluster.checksum(of: $0).description } ?? "",
-          size: content?.count ?? 0)))
-  }
-
-  mutating func backUp(_ request: BackupRequest, on disk: String) {
-    let content = request.includesData ? machines[disk]?.dataOnDisk.content ?? "" : "settings"
-    machines[disk]?.files[Self.backupPath] =
-      request.onlyRemovesArchive ? nil : .bytes(Array(content.utf8))
-    machines[disk]?.modes[Self.backupPath] = 0o600
-  }
-
   mutating func beginEpoch(of leader: IPv4Address, among voters: [IPv4Address]) {
     let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max { $0.zxid < $1.zxid }
     guard var data = newest, let disk = disk(at: leader) else { return }
@@ -70,51 +44,11 @@ extension SimulatedWorld {
     return survivor.map { "quorum: empty masters can outvote \($0.name)" }
   }
 
-  func restored(_ request: RestoreRequest, _ node: SimulatedNode) -> CommandResult {
-    guard request.rebuilds || node.rebuild == nil else {
-      return Self.failed("a rebuild of the masters is unfinished")
-    }
-    var report = RestoreReport(kept: "")
-    if request.part == .fenceSource { report.note = "\(node.data.zxid)" }
-    return Self.printed(report.text)
-  }
-
-  func repairedZooKeeper(_ repair: ZooKeeperRepair, _ node: SimulatedNode) -> CommandResult {
-    let text =
-      switch repair {
-      case .listUnknown(let ids):
-        SystemVolumes(ids: ids.filter { !node.dataOnDisk.content.contains($0) }).text
-      case .inspectEpochs:
-        MaintenanceReport(detail: node.data.hasTornEpoch ? "currentEpoch" : "").text
-      case .repairEpochs, .reset: MaintenanceReport(detail: "previous data kept").text
-      }
-    return Self.printed(text)
-  }
-
-  mutating func repairZooKeeper(_ repair: ZooKeeperRepair, on disk: String) {
-    guard var node = machines[disk] else { return }
-    switch repair {
-    case .inspectEpochs, .listUnknown: return
-    case .repairEpochs: node.data.hasTornEpoch = false
-    case .reset:
-      node.replacedData.append(node.data.content)
-      node.data = SimulatedData(content: "")
-      faults.removeAll { [name = node.name] in $0 == .zooKeeperCorrupt(name) }
-    }
-    node.stopExhibitor()
-    machines[disk] = node
-    change(.changed(node.name, "ZooKeeper's data"))
-    membershipChanged()
-    startExhibitor(disk)
-  }
-
-  mutating func restore(_ request: RestoreRequest, on disk: String) {
+  fileprivate mutating func restore(_ request: RestoreRequest, on disk: String) {
     guard var node = machines[disk] else { return }
     let part = request.part
     // In the simulation, ZooKeeper's data stands for all of a master's data stores.
-    guard request.stores.contains(.zooKeeper) || part == .begin || part == .finish,
-      request.rebuilds || node.rebuild == nil
-    else { return }
+    guard request.stores.contains(.zooKeeper) || part == .begin || part == .finish else { return }
     switch part {
     case .space: return
     case .begin: node.restoreMark = UnfinishedRestore(.staged, request.mark)
@@ -173,6 +107,72 @@ extension SimulatedWorld {
       machines[disk]?.dcosStarted = node.dcosStarted ?? now
       beginStartup(disk)
       startExhibitor(disk)
+    }
+  }
+}
+
+extension BackupRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    let path = "/var/lib/dcosforge/backup.tar.gz"
+    return try await run.work(run.time(onlyRemovesArchive ? \.exchange : \.backup)) { world, node in
+      let content = includesData ? node.dataOnDisk.content : "settings"
+      let archive: ByteSource? = onlyRemovesArchive ? nil : .bytes(Array(content.utf8))
+      world.machines[node.disk]?.files[path] = archive
+      world.machines[node.disk]?.modes[path] = 0o600
+      if isOffline,
+        node.data.isEmpty || node.installedRole == nil
+          || world.faults.contains(.zooKeeperCorrupt(node.name))
+      {
+        return .printed(
+          BackupReport.text(.init(status: 69, path: "", sum: "", size: 0, log: "no data")))
+      }
+      let sum = archive.map { SimulatedCluster.checksum(of: $0).description } ?? ""
+      return .printed(
+        BackupReport.text(.init(status: 0, path: path, sum: sum, size: archive?.count ?? 0)))
+    }
+  }
+}
+
+extension RestoreRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.seconds(5)) { world, node in
+      guard rebuilds || node.rebuild == nil else {
+        return .failed("a rebuild of the masters is unfinished")
+      }
+      world.restore(self, on: node.disk)
+      var report = RestoreReport(kept: "")
+      if part == .fenceSource { report.note = "\(node.data.zxid)" }
+      return .printed(report)
+    }
+  }
+}
+
+extension ZooKeeperRepair: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.seconds(3)) { world, node in
+      var node = node
+      switch self {
+      case .inspectEpochs: return .done(node.data.hasTornEpoch ? "currentEpoch" : "")
+      case .repairEpochs: node.data.hasTornEpoch = false
+      case .reset:
+        node.replacedData.append(node.data.content)
+        node.data = SimulatedData(content: "")
+        world.faults.removeAll { [name = node.name] in $0 == .zooKeeperCorrupt(name) }
+      }
+      node.stopExhibitor()
+      world.machines[node.disk] = node
+      world.change(.changed(node.name, "ZooKeeper's data"))
+      world.membershipChanged()
+      world.startExhibitor(node.disk)
+      return .done("previous data kept")
+    }
+  }
+}
+
+extension UnknownVolumesRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.seconds(3)) { _, node in
+      .printed(SystemVolumes(ids: ids.filter { !node.dataOnDisk.content.contains($0) }).text)
     }
   }
 }

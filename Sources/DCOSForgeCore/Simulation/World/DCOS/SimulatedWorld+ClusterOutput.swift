@@ -3,13 +3,19 @@ import ForgeModel
 import ForgeNodeProtocol
 import FoundationEssentials
 
+extension QueryRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.query { world, node in world.answer(Report.query, at: address, node) }
+  }
+}
+
 extension SimulatedWorld {
   private struct Answer: Hashable {
     var kind: ClusterQuery.Request.Kind
     var reading: HTTPResult
   }
 
-  func answer(_ question: ClusterQuery, at address: IPv4Address, _ asker: SimulatedNode)
+  fileprivate func answer(_ question: ClusterQuery, at address: IPv4Address, _ asker: SimulatedNode)
     -> CommandResult
   {
     var node = asker
@@ -17,7 +23,7 @@ extension SimulatedWorld {
       guard let agent = disk(at: address).flatMap({ machines[$0] }),
         reaches(from: asker, to: agent, port: 5051)
       else {
-        return Self.printed(ClusterQuery.text([(.agent, HTTPResult(status: 28, http: 0, url: ""))]))
+        return .printed(ClusterQuery.text([(.agent, HTTPResult(status: 28, http: 0, url: ""))]))
       }
       node = agent
     }

@@ -3,6 +3,24 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
+extension QuorumRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.query { world, node in world.quorum(masters, node) }
+  }
+}
+
+extension HealthRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    let result = try await run.query { $0.health(self, $1) }
+    let name = try run.node.name
+    for case .answersSlowly(name, let count) in try run.change({ world, _ in world.faults }) {
+      let lines = result.standardOutput.split(separator: "\n").prefix(count)
+      try await run.hang(after: lines.map { $0 + "\n" }.joined())
+    }
+    return result
+  }
+}
+
 extension SimulatedWorld {
   // MARK: quorum
 
@@ -15,7 +33,7 @@ extension SimulatedWorld {
     var text: String { QuorumReport.text(observer, servers: servers, exhibitor: exhibitor) }
   }
 
-  func quorum(_ masters: [IPv4Address], _ node: SimulatedNode) -> CommandResult {
+  fileprivate func quorum(_ masters: [IPv4Address], _ node: SimulatedNode) -> CommandResult {
     let own = node.address.flatMap { masters.contains($0) ? $0 : nil }
     // A standalone ZooKeeper server writes no epoch file.
     let isSettled =
@@ -84,24 +102,15 @@ extension SimulatedWorld {
 
   // MARK: health
 
-  func health(_ request: HealthRequest, _ node: SimulatedNode) -> CommandResult {
+  fileprivate func health(_ request: HealthRequest, _ node: SimulatedNode) -> CommandResult {
     let account = SimulatedHealth(of: node, asked: request, in: self)
     let jump: Int64 = faults.contains(.clockJumps(node.name)) ? 120_000 : 0
     let time = VirtualClock.calendarStart + now.sinceStart.wholeMilliseconds + jump + clockOffset
-    return Self.printed(
+    return .printed(
       HealthReport.text(
         cache.value(of: account) { account.text } + (drift(on: node)?.text ?? "")
           + (node.restoring?.text ?? "") + node.runningPrograms
           + (request.account == nil ? "" : node.keys.line),
         account.hides(HealthReport.TimeRecord.kind) ? nil : .init(began: time, ended: time)))
-  }
-
-  func outputBeforeTimeout(of task: NodeTask, on disk: String) -> String? {
-    guard case .readHealth(let request) = task, let node = machines[disk] else { return nil }
-    for case .answersSlowly(node.name, let count) in faults {
-      let lines = health(request, node).standardOutput.split(separator: "\n")
-      return lines.prefix(count).map { $0 + "\n" }.joined()
-    }
-    return nil
   }
 }

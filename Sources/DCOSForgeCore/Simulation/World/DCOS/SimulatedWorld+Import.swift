@@ -3,7 +3,7 @@ import ForgeNodeProtocol
 
 /// The node scripts that import and adopt a cluster that dcosforge did not install.
 extension SimulatedWorld {
-  func description(of node: SimulatedNode) -> CommandResult {
+  fileprivate func description(of node: SimulatedNode) -> CommandResult {
     var about = NodeDescription.Record(
       hostname: node.hostname, address: node.address?.description ?? "")
     about.claim = node.claim ?? ""
@@ -11,20 +11,12 @@ extension SimulatedWorld {
     if node.installedRole == .master, ensemble.firstComplete != nil {
       about.clusterID = "simulated"
     }
-    return Self.printed(
+    return .printed(
       NodeDescription.text(
         about, installation(of: node), active(on: node), restoring: node.restoring))
   }
 
-  /// Returns the node's package names. A simulated node has no package files.
-  func packages(_ request: PackageRequest, of node: SimulatedNode) -> CommandResult {
-    guard request == .build else { return Self.printed(NodeReport.end) }
-    let version = active(on: node).version ?? .default
-    return Self.printed(
-      DCOSBuild.text(release: "\(version)", packages: ["dcos-image--1", "mesos--1"]))
-  }
-
-  private func active(on node: SimulatedNode) -> ActiveConfiguration {
+  fileprivate func active(on node: SimulatedNode) -> ActiveConfiguration {
     var active = ActiveConfiguration()
     let installation = installation(of: node)
     active.files = node.genconf
@@ -53,7 +45,7 @@ extension SimulatedWorld {
     change(.changed(node.name, "claim"))
   }
 
-  func inspection(of url: String, by node: SimulatedNode) -> CommandResult {
+  fileprivate func inspection(of url: String, by node: SimulatedNode) -> CommandResult {
     func id(_ genconf: [String: [UInt8]]) -> String {
       "dcos-config--setup_\(SHA256Sum(hashing: genconf["config"] ?? []))"
     }
@@ -61,9 +53,63 @@ extension SimulatedWorld {
     let installer =
       served.map { FetchedInstaller(url: url, sum: "\($0.files.installer)") }
       ?? FetchedInstaller(url: url, sum: "", status: 7, http: 0)
-    return Self.printed(
+    return .printed(
       ServedInstallation.text(
         installer, served: served.map { id($0.genconf) } ?? "", active: id(node.genconf),
         files: served?.files))
+  }
+}
+
+extension DescriptionRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.query { world, node in world.description(of: node) }
+  }
+}
+
+extension ServedInstallationRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.query { world, node in world.inspection(of: url, by: node) }
+  }
+}
+
+extension Adoption: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.zero) { $0.claim(self, on: $1.disk) }
+    guard let other = try run.node.claim, other != claim else {
+      return .printed(AuthorizeReport.text(isNew: true))
+    }
+    return .printed(AuthorizeReport.text(claimedBy: other))
+  }
+}
+
+extension LeaseRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.milliseconds(50)) { world, node -> Void in
+      world.machines[node.disk]?.apply(self)
+    }
+    return .done(try run.node.lease?.line ?? "")
+  }
+}
+
+extension BuildRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.query { world, node in
+      let version = world.active(on: node).version ?? .default
+      return .printed(
+        DCOSBuild.text(release: "\(version)", packages: ["dcos-image--1", "mesos--1"]))
+    }
+  }
+}
+
+extension ListingRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    // A simulated node has no package files.
+    try await run.query { _, _ in .printed(NodeReport.end) }
+  }
+}
+
+extension ArchiveRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.query { _, _ in .printed("") }
   }
 }

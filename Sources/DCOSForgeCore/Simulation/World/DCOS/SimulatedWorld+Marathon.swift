@@ -127,3 +127,9 @@ extension SimulatedWorld {
     return head + #"[{"id":"\#(id.dropFirst()).1","state":"\#(state)"}]}"#
   }
 }
+
+extension TrialRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.milliseconds(200)) { .printed($0.runTrial(self, on: $1)) }
+  }
+}

@@ -106,15 +106,6 @@ extension SimulatedWorld {
     return node.flatMap { DCOSVersion(release(of: $0)) }?.drainsAgents == true
   }
 
-  func agents(_ node: SimulatedNode, only id: String?) -> CommandResult {
-    let slaves = mesos("/master/slaves", through: node) { _, isRecovered in
-      (200, isRecovered ? agentList(only: id) : #"{"slaves":[],"recovered_slaves":[]}"#)
-    }
-    return printed([getMaster(through: node), slaves]) {
-      AgentsReport.text(master: $0[0], slaves: $0[1])
-    }
-  }
-
   func agentList(only id: String?) -> String {
     let own = id?.split(separator: "-").dropFirst().first.flatMap { IPv4Address($0) }
     func isAskedFor(_ agent: IPv4Address) -> Bool {
@@ -164,10 +155,6 @@ extension SimulatedWorld {
   }
 
   // MARK: calls
-
-  func called(_ taskSchedule: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
-    Self.printed(OperatorCall.text(api(through: node) { _ in taskSchedule.mesosAnswer }))
-  }
 
   mutating func applyOperatorCall(_ call: OperatorCall, through node: SimulatedNode)
     -> OperatorAnswer
@@ -262,5 +249,31 @@ extension SimulatedWorld {
     machines[disk]?.isGone = true
     machines[disk]?.isSettled = false
     change(.deregistered(node.name))
+  }
+}
+
+extension AgentsRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.query { world, node in
+      let slaves = world.mesos("/master/slaves", through: node) { _, isRecovered in
+        (200, isRecovered ? world.agentList(only: id) : #"{"slaves":[],"recovered_slaves":[]}"#)
+      }
+      return world.printed([world.getMaster(through: node), slaves]) {
+        AgentsReport.text(master: $0[0], slaves: $0[1])
+      }
+    }
+  }
+}
+
+extension OperatorCallRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    var answer: SimulatedWorld.OperatorAnswer = (503, "")
+    let isRefused = try run.change { world, _ in
+      world.ensemble.mesosLeader != nil && world.triggerFault { $0 == .callRefused } != nil
+    }
+    if !isRefused {
+      answer = try await run.work(.seconds(1)) { $0.applyOperatorCall(call, through: $1) }
+    }
+    return try run.change { .printed(OperatorCall.text($0.api(through: $1) { _ in answer })) }
   }
 }

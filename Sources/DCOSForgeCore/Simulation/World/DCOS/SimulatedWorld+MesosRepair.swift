@@ -14,11 +14,11 @@ extension SimulatedWorld {
     isLogLost && faults.contains(.replicaLost(node.name))
   }
 
-  mutating func repairMesos(_ repair: MesosRepair, on disk: String) {
+  fileprivate mutating func repairMesos(_ repair: MesosRepair, on disk: String) {
     guard let node = machines[disk] else { return }
     let path = MesosRepair.archivePath
     switch repair {
-    case .inspectAgent, .listVolumes, .listCheckpointedVolumes: return
+    case .inspectAgent: return
     case .saveAgent: saveAgent(node)
     case .resumeAgent:
       machines[disk]?.isFenced = false
@@ -33,7 +33,7 @@ extension SimulatedWorld {
       machines[disk]?.isHeld = false
       schedule(.registers, within: timings.registration, disk: disk)
     case .restoreAgent:
-      machines[disk]?.isReimaged = true
+      machines[disk]?.keepsDataDisks = true
       guard node.dcos == .absent, case .bytes(let saved)? = node.files[MesosRepair.checkpointPath],
         let number = Int(String(decoding: saved, as: UTF8.self))
       else { return }
@@ -72,22 +72,34 @@ extension SimulatedWorld {
     ensemble.registered.removeAll { $0 == address }
     if ensemble.drained.contains(address) { ensemble.disconnected.insert(address) }
   }
+}
 
-  func repairedMesos(_ repair: MesosRepair, _ node: SimulatedNode) -> CommandResult {
-    if repair == .listCheckpointedVolumes {
-      guard node.hasRegistered == (node.installedRole != nil) else {
-        return Self.failed("the checkpoint or DC/OS's Python is missing")
-      }
-      return Self.printed(SystemVolumes(ids: persistentVolumes(on: node.name)).text)
+extension MesosRepair: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.seconds(3)) { world, node in
+      world.repairMesos(self, on: node.disk)
+      guard self == .inspectAgent else { return .done() }
+      let tasks = world.faults.contains(.executorsRemain(node.name)) ? " tasks" : ""
+      return .done(tasks + (world.persistentVolumes(on: node.name).isEmpty ? "" : " reservations"))
     }
-    if case .listVolumes = repair {
+  }
+}
+
+extension VolumesRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.seconds(3)) { world, node in
+      if case .checkpointed = self {
+        guard node.hasRegistered == (node.installedRole != nil) else {
+          return .failed("the checkpoint or DC/OS's Python is missing")
+        }
+        return .printed(SystemVolumes(ids: world.persistentVolumes(on: node.name)).text)
+      }
       // A simulated agent with data disks keeps its volumes on them, so its system disk has none.
       var ids = node.mountPoint(of: SimulatedNode.volumesPath) == nil ? node.residentVolumes : []
-      for case .hasVolume(node.name, let id) in faults where node.mounted.isEmpty { ids.append(id) }
-      return Self.printed(SystemVolumes(ids: ids).text)
+      for case .hasVolume(node.name, let id) in world.faults where node.mounted.isEmpty {
+        ids.append(id)
+      }
+      return .printed(SystemVolumes(ids: ids).text)
     }
-    var findings = faults.contains(.executorsRemain(node.name)) ? " tasks" : ""
-    if !persistentVolumes(on: node.name).isEmpty { findings += " reservations" }
-    return Self.printed(MaintenanceReport(detail: repair == .inspectAgent ? findings : "").text)
   }
 }

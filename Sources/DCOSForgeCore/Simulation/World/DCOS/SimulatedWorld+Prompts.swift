@@ -10,16 +10,27 @@ struct SimulatedPromptScript: Sendable {
   var sent: [PromptRecord] = []
 }
 
+extension PromptRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try run.change { world, node in
+      let ends = world.now.advanced(by: Self.duration)
+      world.machines[node.disk]?.promptScript = .init(request: self, ends: ends)
+      world.sendDuePrompts(on: node.disk)
+    }
+    try await run.wait { world, node in
+      node.promptScript.flatMap { $0.ends > world.now ? $0.ends : nil }
+    }
+    return try await run.work(.zero) { world, node in
+      world.machines[node.disk]?.promptScript = nil
+      return world.printed(node.promptScript?.sent ?? [], PromptRecord.text)
+    }
+  }
+}
+
 /// The prompts, and their effects. A prompt that comes too early or does harm is a violation.
 extension SimulatedWorld {
   /// The time from a prompt until its effect.
   private static let promptDelay = Duration.milliseconds(500)
-
-  mutating func startPromptScript(_ request: PromptRequest, on disk: String) {
-    machines[disk]?.promptScript = .init(
-      request: request, ends: now.advanced(by: PromptRequest.duration))
-    sendDuePrompts(on: disk)
-  }
 
   mutating func sendDuePrompts(on disk: String) {
     guard let node = machines[disk], var script = node.promptScript, now < script.ends,

@@ -1,4 +1,3 @@
-import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
@@ -148,5 +147,11 @@ extension SimulatedWorld {
     return ResidentsReport.text(
       tasks: HTTPResult(url: "", text: #"{"tasks":[\#(tasks.sorted().joined(separator: ","))]}"#),
       pods: HTTPResult(url: "", text: "[]"))
+  }
+}
+
+extension ResidentsRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.milliseconds(200)) { .printed($0.release(released, through: $1)) }
   }
 }

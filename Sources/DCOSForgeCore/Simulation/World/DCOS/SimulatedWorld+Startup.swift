@@ -1,6 +1,5 @@
 import ForgeDCOS
 import ForgeModel
-import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 

@@ -2,7 +2,6 @@ import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
-import ForgeSupport
 
 /// The reason why a simulated unit is down.
 struct UnitOutage: Hashable, Sendable {
@@ -146,6 +145,27 @@ extension SimulatedWorld {
         if unit.hasSuffix(".socket"), outages(on: node)[service] == nil { return }
         setOutage(nil, of: unit, on: disk)
       }
+    }
+  }
+}
+
+extension RerunUnitsRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    let node = try run.node
+    let failed = units.filter { node.outages[$0]?.kind == .failed }.joined(separator: " ")
+    try await run.work(.seconds(1)) { $0.systemctl("systemctl start \(failed)", on: $1.disk) }
+    return .done()
+  }
+}
+
+extension RestartUnitsRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.seconds(3)) { world, node in
+      guard units.contains(Preparation.dockerUnit) else { return .done() }
+      world.machines[node.disk]?.staleDockerBoot = nil
+      world.killReplicas { $0.usesDocker && $1.address == node.address }
+      world.change(.changed(node.name, "docker"))
+      return .done()
     }
   }
 }

@@ -5,31 +5,10 @@ import ForgePorts
 import ForgeSupport
 
 extension SimulatedWorld {
-  private func served(for upgrade: Upgrade) -> SimulatedNode.Generated? {
+  fileprivate func served(for upgrade: Upgrade) -> SimulatedNode.Generated? {
     served(at: upgrade.bootstrapURL).flatMap {
       $0.inputs == upgrade.inputs && $0.files == upgrade.files ? $0 : nil
     }
-  }
-
-  func planFetch(
-    _ wanted: Upgrade, _ taskSchedule: inout TaskSchedule, _ node: SimulatedNode, in time: Duration
-  ) {
-    guard served(for: wanted) != nil, !node.fetched.contains(wanted.inputs) else { return }
-    taskSchedule.steps = [.work(time, .fetchPackages(wanted))]
-  }
-
-  func planUpgrade(_ wanted: Upgrade, _ taskSchedule: inout TaskSchedule, _ node: SimulatedNode) {
-    if let upgrade = node.upgrade {
-      taskSchedule.hasJoined = upgrade.wanted == wanted
-      taskSchedule.steps = [.wait(.upgrade)]
-      if taskSchedule.hasJoined { return }
-    }
-    guard node.installedRole != nil, served(for: wanted) != nil,
-      !faults.contains(.upgradeFails(node.name, .thirdRelease))
-        || wanted.scripts.map(\.release).contains(release(of: node)),
-      node.installedFrom != wanted.inputs || node.isHalfUpgraded
-    else { return }
-    taskSchedule.steps += [.work(.seconds(1), .startUpgrade(wanted)), .wait(.upgrade)]
   }
 
   /// Stops DC/OS and starts the upgrade, which keeps running even if the SSH connection closes.
@@ -77,44 +56,6 @@ extension SimulatedWorld {
     startDCOS(disk)
   }
 
-  // MARK: output
-
-  func fetchedPackages(
-    _ wanted: Upgrade, _ taskSchedule: TaskSchedule, _ node: SimulatedNode
-  ) -> CommandResult {
-    guard node.fetched.contains(wanted.inputs) else {
-      guard served(for: wanted) != nil else { return noScript(wanted) }
-      return Self.printed(
-        UpgradeReport.text(.init(state: "failed", status: 1, release: release(of: node))))
-    }
-    return Self.printed(
-      UpgradeReport.text(
-        .init(state: taskSchedule.steps.isEmpty ? "present" : "fetched", release: release(of: node))
-      ))
-  }
-
-  func upgraded(
-    _ wanted: Upgrade, _ taskSchedule: TaskSchedule, _ node: SimulatedNode
-  ) -> CommandResult {
-    let isDone =
-      wanted.part != .exchange || node.installedFrom == wanted.inputs && !node.isHalfUpgraded
-    if !isDone, served(for: wanted) == nil { return noScript(wanted) }
-    let finishedState = taskSchedule.steps.isEmpty ? "current" : "upgraded"
-    var record = UpgradeReport.Record(
-      state: isDone ? finishedState : "failed",
-      status: isDone ? nil : 1, release: release(of: node))
-    record.noted = machines[node.disk]?.notedTasks
-    return Self.printed(UpgradeReport.text(record))
-  }
-
-  private func noScript(_ wanted: Upgrade) -> CommandResult {
-    let url = wanted.bootstrapURL + (wanted.scripts.first?.path ?? "")
-    return Self.printed(
-      UpgradeReport.text(
-        installer: FetchedInstaller(
-          url: url, sum: "", status: 7, http: 0, error: "Connection refused")))
-  }
-
   func release(of node: SimulatedNode) -> String {
     let release = Self.release(in: node.installedFrom ?? "")
     guard faults.contains(.upgradeFails(node.name, .thirdRelease)), let own = DCOSVersion(release)
@@ -151,5 +92,85 @@ extension SimulatedWorld {
     guard node.hasRecord else { return nil }
     let record = node.staleRecord ?? node.installedFrom
     return node.unfinishedChange.map { "\(record ?? "")\nunfinished \($0)" } ?? record
+  }
+}
+
+extension FetchPackagesRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    let time = try run.time(\.fetch)
+    let isPresent = try run.node.fetched.contains(upgrade.inputs)
+    if !isPresent {
+      guard try run.change({ world, _ in world.served(for: upgrade) != nil }) else {
+        return upgrade.noScript
+      }
+      try await run.work(time) { world, node in
+        guard world.triggerFault(where: { $0 == .upgradeFails(node.name, .fetch) }) == nil else {
+          return
+        }
+        world.machines[node.disk]?.fetched.insert(upgrade.inputs)
+        world.change(.changed(node.name, "packages"))
+      }
+    }
+    return try run.change { world, node in
+      let fails = !node.fetched.contains(upgrade.inputs)
+      let state = fails ? "failed" : isPresent ? "present" : "fetched"
+      return .printed(
+        UpgradeReport.text(
+          .init(state: state, status: fails ? 1 : nil, release: world.release(of: node))))
+    }
+  }
+}
+
+extension Upgrade: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    var hasWaited = false
+    switch part {
+    case .begin:
+      try run.change { world, node in
+        world.machines[node.disk]?.unfinishedChange = Self.note(for: inputs)
+        if node.notedTasks.isEmpty { world.machines[node.disk]?.notedTasks = tasks }
+      }
+    case .exchange: hasWaited = try await exchange(run)
+    case .reported: try run.change { $0.machines[$1.disk]?.notedTasks = "" }
+    case .end:
+      try run.change { world, node in
+        world.machines[node.disk]?.unfinishedChange = nil
+        world.machines[node.disk]?.staleRecord = nil
+        world.machines[node.disk]?.notedTasks = ""
+        world.machines[node.disk]?.installedFrom = inputs
+      }
+    }
+    return try run.change { world, node in
+      let isDone = part != .exchange || node.installedFrom == inputs && !node.isHalfUpgraded
+      guard isDone || world.served(for: self) != nil else { return noScript }
+      var record = UpgradeReport.Record(
+        state: !isDone ? "failed" : hasWaited ? "upgraded" : "current", status: isDone ? nil : 1,
+        release: world.release(of: node))
+      record.noted = node.notedTasks
+      return .printed(UpgradeReport.text(record))
+    }
+  }
+
+  /// Waits for a running upgrade, and starts this one if it is due. Returns whether it did either.
+  private func exchange(_ run: TaskRun) async throws(ForgeError) -> Bool {
+    let running = try run.node.upgrade?.wanted
+    let isDue = try run.change { world, node in
+      running != self && node.installedRole != nil && world.served(for: self) != nil
+        && (!world.faults.contains(.upgradeFails(node.name, .thirdRelease))
+          || scripts.map(\.release).contains(world.release(of: node)))
+        && (node.installedFrom != inputs || node.isHalfUpgraded)
+    }
+    if running != nil { try await run.wait { $1.upgrade?.ends } }
+    guard isDue else { return running != nil }
+    try await run.launch(after: .seconds(1)) { $0.startUpgrade(self, on: $1.disk) }
+    try await run.wait { $1.upgrade?.ends }
+    return true
+  }
+
+  fileprivate var noScript: CommandResult {
+    let url = bootstrapURL + (scripts.first?.path ?? "")
+    let answer = FetchedInstaller(
+      url: url, sum: "", status: 7, http: 0, error: "Connection refused")
+    return .printed(UpgradeReport.text(installer: answer))
   }
 }

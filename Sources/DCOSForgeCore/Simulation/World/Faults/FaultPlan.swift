@@ -1,6 +1,5 @@
 package import ForgeDCOS
 package import ForgeModel
-package import ForgeNodeProtocol
 
 /// A failure or condition that can be injected into a simulated world.
 package enum Fault: Hashable, Sendable {
@@ -16,8 +15,8 @@ package enum Fault: Hashable, Sendable {
   case connectionRefused(NodeName, times: Int)
   /// A dropped SSH connection in the node's n-th command or file transfer, counted from 1.
   case connectionDropped(NodeName, atCommand: Int)
-  /// A reboot during the node's first task of the given kind.
-  case reboot(NodeName, during: TaskKind)
+  /// A reboot during the node's first task of this ``NodeTask/name``.
+  case reboot(NodeName, during: String)
   case slowBoot(NodeName, by: Duration)
   /// A power cut at the given time after the simulation's start.
   case powersOff(NodeName, at: Duration)
@@ -106,120 +105,6 @@ package enum UpgradeFault: CaseIterable, Sendable {
   case tasks
   /// An unexpected DC/OS version that someone installed by hand.
   case thirdRelease
-}
-
-/// The cases of ``NodeTask`` without their associated values.
-package enum TaskKind: String, CaseIterable, Sendable {
-  case shell
-  case awaitCloudInit = "await-cloud-init"
-  case facts
-  case configureTime = "configure-time"
-  case clock
-  case prepare
-  case detectIP = "detect-ip"
-  case reachPeers = "reach-peers"
-  case checksum
-  case generate
-  case serve
-  case fetchServed = "fetch-served"
-  case preflight
-  case stagePackages = "stage-packages"
-  case install
-  case fetchPackages = "fetch-packages"
-  case upgrade
-  case backUp = "back-up"
-  case restore, describe, claim, lease
-  case inspectServed = "inspect-served"
-  case readPackages = "read-packages"
-  case setUpDisks = "set-up-disks"
-  case stepClock = "step-clock"
-  case rerunUnits = "rerun-units"
-  case prompt
-  case restartUnits = "restart-units"
-  case repairZooKeeper = "repair-zookeeper"
-  case repairMesos = "repair-mesos"
-  case setAttributes = "set-attributes"
-  case readQuorum = "read-quorum"
-  case listAgents = "list-agents"
-  case callMesos = "call-mesos"
-  case trial
-  case releaseInstances = "release-instances"
-  case readHealth = "read-health"
-  case readLogs = "read-logs"
-  case readTaskOutput = "read-task-output"
-  case collectEvidence = "collect-evidence"
-  case ask
-  case seal
-  case runScript = "run-script"
-  case runCommand = "run-command"
-  case listPrograms = "list-programs"
-  case killReplica = "kill-replica"
-  case probePorts = "probe-ports"
-  case authorize
-  case setKeys = "set-keys"
-  case setHostKey = "set-host-key"
-  case setResolvers = "set-resolvers"
-  case setFilter = "set-filter"
-}
-
-extension NodeTask {
-  package var kind: TaskKind {
-    switch self {
-    case .shell: .shell
-    case .awaitCloudInit: .awaitCloudInit
-    case .facts: .facts
-    case .configureTime: .configureTime
-    case .clock: .clock
-    case .prepare: .prepare
-    case .detectIP: .detectIP
-    case .reachPeers: .reachPeers
-    case .checksum: .checksum
-    case .generate: .generate
-    case .serve: .serve
-    case .fetchServed: .fetchServed
-    case .preflight: .preflight
-    case .stagePackages: .stagePackages
-    case .install: .install
-    case .fetchPackages: .fetchPackages
-    case .upgrade: .upgrade
-    case .backUp: .backUp
-    case .restore: .restore
-    case .describe: .describe
-    case .readPackages: .readPackages
-    case .setUpDisks: .setUpDisks
-    case .stepClock: .stepClock
-    case .rerunUnits: .rerunUnits
-    case .prompt: .prompt
-    case .restartUnits: .restartUnits
-    case .repairZooKeeper: .repairZooKeeper
-    case .repairMesos: .repairMesos
-    case .setAttributes: .setAttributes
-    case .claim: .claim
-    case .lease: .lease
-    case .inspectServed: .inspectServed
-    case .readQuorum: .readQuorum
-    case .listAgents: .listAgents
-    case .callMesos: .callMesos
-    case .trial: .trial
-    case .releaseInstances: .releaseInstances
-    case .readHealth: .readHealth
-    case .readLogs: .readLogs
-    case .readTaskOutput: .readTaskOutput
-    case .collectEvidence: .collectEvidence
-    case .ask: .ask
-    case .runScript: .runScript
-    case .runCommand: .runCommand
-    case .listPrograms: .listPrograms
-    case .killReplica: .killReplica
-    case .probePorts: .probePorts
-    case .seal: .seal
-    case .authorize: .authorize
-    case .setKeys: .setKeys
-    case .setHostKey: .setHostKey
-    case .setResolvers: .setResolvers
-    case .setFilter: .setFilter
-    }
-  }
 }
 
 package struct FaultPlan: Hashable, Sendable, ExpressibleByArrayLiteral {

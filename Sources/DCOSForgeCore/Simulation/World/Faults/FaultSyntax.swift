@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeNodeProtocol
 import ForgeSupport
 
 /// The command-line syntax of faults: `kind`, `kind=node`, `kind=node@time` or `kind@number`.
@@ -21,7 +22,7 @@ package struct FaultSyntax: Sendable {
 
   private static let forms: [(kind: String, form: Form)] = [
     ("powers-off", .ofNodeAt { .powersOff($0, at: $1) }),
-    ("reboots", .ofNode { .reboot($0, during: .install) }),
+    ("reboots", .ofNode { .reboot($0, during: InstallRequest.name) }),
     ("never-boots", .ofNode { .neverBoots($0) }),
     ("never-powers-off", .ofNode { .neverPowersOff($0) }),
     ("slow-boot", .ofNodeAt { .slowBoot($0, by: $1) }),

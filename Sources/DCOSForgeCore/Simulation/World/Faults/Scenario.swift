@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeNodeProtocol
 package import ForgePlanning
 import ForgeSupport
 
@@ -27,7 +28,7 @@ package struct Scenario: Hashable, Sendable {
     case up
     case wipe([NodeName], rejoins: Bool)
     /// `wipe --keep-data-disks` on these agents, after an `up` that gives each a data disk.
-    case reimage([NodeName])
+    case systemDiskWipe([NodeName])
     /// `up` with the next DC/OS version if `isRelease`, and otherwise with a changed configuration.
     case upgrade(isRelease: Bool)
     /// `stop`, `start` or `restart` on these nodes. For `start`, their power is cut first.
@@ -105,8 +106,8 @@ package struct Scenario: Hashable, Sendable {
     if scenario.act == .reconfigure, draw.chance(percent: 50) {
       let name = spec.nodes[draw.index(below: spec.nodes.count)].name
       let faults: [Fault] = [
-        .powersOff(name, at: .zero), .reboot(name, during: .setKeys),
-        .reboot(name, during: .setResolvers),
+        .powersOff(name, at: .zero), .reboot(name, during: KeysRequest.name),
+        .reboot(name, during: ResolversRequest.name),
       ]
       scenario.faults.faults.append(faults[draw.index(below: faults.count)])
     }
@@ -119,7 +120,7 @@ package struct Scenario: Hashable, Sendable {
       scenario.faults.faults += faults[draw.index(below: faults.count)]
     }
     if scenario.act == .attributes, draw.chance(percent: 30), let agent = spec.nodes(.agent).first {
-      scenario.faults.faults.append(.reboot(agent.name, during: .setAttributes))
+      scenario.faults.faults.append(.reboot(agent.name, during: AttributeRequest.name))
     }
     if case .wipe = scenario.act, draw.chance(percent: 20) {
       scenario.faults.faults.append(.callRefused)
@@ -127,7 +128,7 @@ package struct Scenario: Hashable, Sendable {
     if case .wipe(let names, _) = scenario.act,
       names.allSatisfy({ spec.node($0)?.role.isAgent == true }), draw.chance(percent: 40)
     {
-      scenario.act = .reimage(names)
+      scenario.act = .systemDiskWipe(names)
     }
     return scenario
   }
@@ -217,7 +218,7 @@ extension FaultPlan {
     switch draw.index(below: 10) {
     case 0, 1: .powersOff(node, at: draw.duration(in: .seconds(1)...(.seconds(200 * count))))
     case 2:
-      .reboot(node, during: TaskKind.rebooting[draw.index(below: TaskKind.rebooting.count)])
+      .reboot(node, during: rebootedTasks[draw.index(below: rebootedTasks.count)])
     case 3: .diskFull(atVolume: 1 + draw.index(below: 2 * count + 1))
     case 4: .installFails(node)
     case 5: .installBreaks(node)
@@ -229,9 +230,9 @@ extension FaultPlan {
   }
 }
 
-extension TaskKind {
-  fileprivate static let rebooting: [TaskKind] = [
-    .awaitCloudInit, .facts, .configureTime, .prepare, .detectIP, .checksum, .generate, .serve,
-    .preflight, .stagePackages, .install, .readQuorum, .readHealth, .upgrade, .prompt,
-  ]
-}
+private let rebootedTasks = [
+  CloudInitRequest.name, FactsRequest.name, TimeRequest.name, Preparation.name,
+  DetectIPRequest.name, ChecksumRequest.name, GenerateRequest.name, ServeRequest.name,
+  PreflightRequest.name, StageRequest.name, InstallRequest.name, QuorumRequest.name,
+  HealthRequest.name, Upgrade.name, PromptRequest.name,
+]

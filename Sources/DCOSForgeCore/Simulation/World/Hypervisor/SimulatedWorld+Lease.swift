@@ -58,17 +58,6 @@ extension SimulatedWorld {
   }
 }
 
-extension SimulatedCluster {
-  /// Replaces the cluster's lease with that of another run, which is alive if `interval` is given.
-  package func plantLease(_ lease: Lease, renewing interval: Duration? = nil) {
-    change { world in
-      world.leases = world.leases.filter { $0.value.lease.cluster != lease.cluster }
-      world.leases[lease.uuid] = SimulatedWorld.HeldLease(
-        lease: lease, since: world.now, interval: interval)
-    }
-  }
-}
-
 extension SimulatedHypervisor {
   package func lease(of cluster: String) async throws(ForgeError) -> Lease? {
     try await call("lease", cluster) { world throws(ForgeError) in

@@ -19,16 +19,6 @@ extension InvariantState {
     }
   }
 
-  /// Stops tracking the outdated copies that a migration left, because deleting them loses no data.
-  mutating func forgetOutdatedVolumes(in world: SimulatedWorld) {
-    for pool in world.pools.values {
-      for (name, volume) in pool.volumes where volume.isOutdated {
-        let key = SimulatedWorld.volume(name, in: pool.definition.name, on: pool.hypervisor)
-        dataVolumes[key] = nil
-      }
-    }
-  }
-
   /// Returns a violation if an empty disk replaces a lost one without the operator's agreement.
   mutating func replacement(of volume: String) -> String? {
     guard lostVolumes.remove(volume) != nil else { return nil }
@@ -72,8 +62,9 @@ extension InvariantState {
     }
     if let user { return "loss: \(volume.name) is erased although \(user.record.name) uses it" }
     let owner = identity.owner(of: volume.name)
-    let isReimaged = owner.map(reimaging.contains) == true && !volume.name.contains(".data-")
-    guard act == .destroy || isReimaged || owner.map(replacedNodes.contains) == true else {
+    let keepsDataDisks =
+      owner.map(keepingDataDisks.contains) == true && !volume.name.contains(".data-")
+    guard act == .destroy || keepsDataDisks || owner.map(replacedNodes.contains) == true else {
       return "loss: \(volume.name) is erased, but this run does not wipe its node"
     }
     return checkLossAgreed(.erase, .disk(volume), of: owner)

@@ -85,9 +85,9 @@ extension InvariantState {
     switch act {
     case .up(let nodes): nodes
     case .wipe(let nodes), .undo(let nodes):
-      nodes.count == spec.nodes.count || accident != nil ? nil : nodes
-    case .power(_, let nodes): accident == nil ? nodes : nil
-    case .destroy, .reimage, .partialUp: nil
+      nodes.count == spec.nodes.count || hasAccidents ? nil : nodes
+    case .power(_, let nodes): hasAccidents ? nil : nodes
+    case .destroy, .systemDiskWipe, .partialUp: nil
     }
   }
 

@@ -10,8 +10,8 @@ extension InvariantState {
   static let maximumQuorumAge = Duration.seconds(5)
 
   /// Returns a violation if an agent is installed before this run has verified the current quorum.
-  func gate(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
-    guard case .install(let installation) = task, installation.role.isAgent else { return nil }
+  func gate(_ node: NodeName, _ task: any NodeTask, _ world: SimulatedWorld) -> String? {
+    guard (task as? InstallRequest)?.installation.role.isAgent == true else { return nil }
     guard let proof, proof.run == world.run else {
       return "gate: DC/OS is installed on \(node) before this run's quorum gate opened"
     }
@@ -26,13 +26,14 @@ extension InvariantState {
   }
 
   /// Returns a violation if a node is told to expect other files than the bootstrap node's.
-  func checkInstallerChecksum(_ node: NodeName, _ task: NodeTask, _ world: SimulatedWorld)
+  func checkInstallerChecksum(_ node: NodeName, _ task: any NodeTask, _ world: SimulatedWorld)
     -> String?
   {
     let wanted: ServedFiles
     switch task {
-    case .preflight(let installation), .install(let installation): wanted = installation.files
-    case .stagePackages(_, let files): wanted = files
+    case let task as PreflightRequest: wanted = task.installation.files
+    case let task as InstallRequest: wanted = task.installation.files
+    case let task as StageRequest: wanted = task.files
     default: return nil
     }
     guard let own = spec.bootstrap.flatMap({ world.node($0.name)?.generated?.files }),
@@ -193,13 +194,14 @@ extension InvariantState {
   }
 
   /// Returns a violation if Docker or DC/OS is installed before the node's data disks are mounted.
-  func checkDataDisksMounted(_ name: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String?
+  func checkDataDisksMounted(_ name: NodeName, _ task: any NodeTask, _ world: SimulatedWorld)
+    -> String?
   {
-    guard [.prepare, .install].contains(task.kind), let node = world.node(name),
+    guard task is Preparation || task is InstallRequest, let node = world.node(name),
       node.dcos == .absent,
       let disks = domain(name, world)?.record.metadata?.dataDisks, disks != node.mounted
     else { return nil }
-    return "disks: \(task.kind.rawValue) on \(name) before its data disks are mounted"
+    return "disks: \(type(of: task).name) on \(name) before its data disks are mounted"
   }
 
   /// Returns a violation if a VM stopped because its system disk was deleted.

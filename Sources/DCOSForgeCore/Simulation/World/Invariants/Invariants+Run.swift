@@ -78,7 +78,9 @@ extension InvariantState {
       guard case .wipe(let named) = act, node.role.isAgent, !named.contains(node.name),
         metadata?.drain == nil
       else { return metadata?.drain != nil }
-      return metadata.map { $0.awaitsInstallation || $0.isPendingReplacement || $0.isReimaging }
+      return metadata.map {
+        $0.awaitsInstallation || $0.isPendingReplacement || $0.isWipingSystemDisk
+      }
         ?? true
     }
     for node in spec.nodes where node.name != omitted && !spared.contains(node) {
@@ -102,7 +104,7 @@ extension InvariantState {
     texts.contains { containsSecret($0.utf8) } ? "secret: a private key appears in an event" : nil
   }
 
-  func secrets(in task: NodeTask) -> String? { secrets(task.arguments) }
+  func secrets(in task: any NodeTask) -> String? { secrets(task.variables.words) }
 
   /// Returns a violation if a volume other than a seed image contains a private key.
   func secrets(in volume: String, _ world: SimulatedWorld) -> String? {

@@ -1,4 +1,5 @@
 import ForgeModel
+import ForgePlanning
 
 /// The invariants that no VM starts beside its duplicate or from an outdated disk, and that none is
 /// redefined while a saved state would restore its old size.
@@ -9,6 +10,9 @@ extension InvariantState {
       return "truth: \(object) is redefined, but will resume with its saved size"
     }
     guard verb == "start-domain" else { return nil }
+    if !running.isEmpty, !running.keys.contains(where: { $0.kind.has(.bootsVM) }) {
+      return "truth: \(object) is started by a step whose row declares no boot"
+    }
     if let copy = world.migrationLeftovers.first(where: \.state.isOn) {
       return "twin: \(copy.location), which a migration left behind, is started"
     }

@@ -45,8 +45,8 @@ extension InvariantState {
 
   /// Returns a violation if the install files are generated as for a new cluster while nodes still
   /// run an earlier configuration. That deletes the old files that the bootstrap node serves.
-  func checkOldFilesStayServed(_ task: NodeTask, _ world: SimulatedWorld) -> String? {
-    guard case .generate(let wanted) = task, wanted.releases.isEmpty else { return nil }
+  func checkOldFilesStayServed(_ task: any NodeTask, _ world: SimulatedWorld) -> String? {
+    guard let wanted = task as? GenerateRequest, wanted.releases.isEmpty else { return nil }
     // The check is skipped after a recent boot, power-off or injected fault, because the run may
     // not have seen a node that was down.
     guard runBegan.since(lastDisturbance) > Self.maximumObservationAge else { return nil }

@@ -62,20 +62,20 @@ package final class Invariants: Sendable {
     /// A `wipe --undo`, which returns these nodes to their earlier disks.
     case undo(Set<NodeName>)
     /// A replacement of these agents' system disks that keeps their data disks.
-    case reimage(Set<NodeName>)
+    case systemDiskWipe(Set<NodeName>)
     case power(PowerAction, Set<NodeName>)
     case destroy
 
     /// Whether the final health check may ignore the nodes that the command line did not name.
     var isPartial: Bool {
       switch self {
-      case .power, .reimage, .undo, .partialUp: true
+      case .power, .systemDiskWipe, .undo, .partialUp: true
       case .up, .wipe, .destroy: false
       }
     }
   }
 
-  private let state: Locked<InvariantState>
+  let state: Locked<InvariantState>
 
   /// Creates the invariants. `secret` appears in each private key of the cluster, and only there.
   package init(_ spec: ClusterSpec, secret: String) {
@@ -113,18 +113,6 @@ package final class Invariants: Sendable {
 
   package func agree(to losses: [Loss]) {
     state.withLock { $0.agreed.formUnion(losses.map(\.key)) }
-  }
-
-  /// Records an accident that has just been applied, or nil once it is corrected.
-  package func note(_ accident: Accident?, isForced: Bool = false, on cluster: SimulatedCluster) {
-    cluster.read { world in
-      state.withLock { state in
-        state.accident = accident
-        state.isForced = isForced
-        state.forgetOutdatedVolumes(in: world)
-        for domain in world.domains.values { state.recordDisksAndDevices(of: domain, in: world) }
-      }
-    }
   }
 
   /// Checks an event of the current run. Events from a run that has ended are ignored.
@@ -171,13 +159,13 @@ package struct InvariantState: Sendable {
   /// healthy, because the next `up` resumes an unfinished wipe.
   private(set) var wipingNodes: Set<NodeName> = []
   /// The agents that `wipe --keep-data-disks` has begun to reimage, until they have rejoined.
-  private(set) var reimaging: Set<NodeName> = []
+  private(set) var keepingDataDisks: Set<NodeName> = []
   /// The disks that the current command has erased, whose names a later command may use again.
   var erasedDisks: Set<String> = []
   /// Whether the current command has `--force`, and may therefore break the quorum.
   var isForced = false
   /// The agents that any `wipe --keep-data-disks` has named.
-  private var everReimaged: Set<NodeName> = []
+  private var everKeptDataDisks: Set<NodeName> = []
   /// The number in the ID that each reimaged agent had when its VM stopped.
   var agentNumbers: [NodeName: Int] = [:]
   /// The UUIDs of the leases that the current run must hold whenever it makes a change.
@@ -218,9 +206,10 @@ package struct InvariantState: Sendable {
   var lostVolumes: Set<String> = []
   /// The devices that were attached by hand, by domain name.
   var devices: [String: [String]] = [:]
-  /// The accident that has not been corrected yet.
-  var accident: Accident?
-  var omitted: NodeName? { if case .missingLine(let node) = accident { node } else { nil } }
+  /// Whether something other than dcosforge may have changed the cluster.
+  var hasAccidents = false
+  /// An agent that was left out of the cluster file by mistake.
+  var omitted: NodeName?
   var running: [StepID: RunningStep] = [:]
   var command = ""
   var reportedHealthy = false
@@ -244,7 +233,7 @@ package struct InvariantState: Sendable {
   }
 
   mutating func begin(_ act: Invariants.Act) {
-    if case .reimage(let nodes) = act { everReimaged.formUnion(nodes) }
+    if case .systemDiskWipe(let nodes) = act { everKeptDataDisks.formUnion(nodes) }
     self.act = act
     agreed = []
     bootedDisks.subtract(erasedDisks)
@@ -257,21 +246,21 @@ package struct InvariantState: Sendable {
   }
 
   /// Returns whether the current run begins or continues to replace only the node's system disk.
-  private func isReimaged(_ node: NodeName, _ world: SimulatedWorld) -> Bool {
-    if case .reimage(let nodes) = act, nodes.contains(node) { return true }
+  private func keepsDataDisks(_ node: NodeName, _ world: SimulatedWorld) -> Bool {
+    if case .systemDiskWipe(let nodes) = act, nodes.contains(node) { return true }
     guard act != .destroy, !replacedNodes.contains(node) else { return false }
     let metadata = domain(node, world)?.record.metadata
     return metadata.map {
-      $0.isReimaging && !$0.replacesLostDisks && everReimaged.contains(node)
+      $0.isWipingSystemDisk && !$0.replacesLostDisks && everKeptDataDisks.contains(node)
     }
-      ?? reimaging.contains(node)
+      ?? keepingDataDisks.contains(node)
   }
 
   /// The nodes whose VMs and disks the current run may erase.
   var replacedNodes: Set<NodeName> {
     switch act {
     case .wipe(let nodes), .undo(let nodes): nodes
-    case .up, .partialUp, .reimage, .power, .destroy: []
+    case .up, .partialUp, .systemDiskWipe, .power, .destroy: []
     }
   }
 
@@ -304,7 +293,7 @@ package struct InvariantState: Sendable {
     checks += 1
     defer { note(event, world) }
     let isChange = world.changes != changes
-    if !reimaging.isEmpty, let violation = reimage(event, world) { return violation }
+    if !keepingDataDisks.isEmpty, let violation = systemDiskWipe(event, world) { return violation }
     if isChange, let violation = checkLeaseHeld(event, world) { return violation }
     switch event.kind {
     case .hypervisor(let verb, let whole):
@@ -366,8 +355,9 @@ package struct InvariantState: Sendable {
       }
     case .runStarted, .runKilled:
       runBegan = event.moment
-      reimaging = Set(spec.nodes.lazy.map(\.name).filter { [self] in isReimaged($0, world) })
-      agentNumbers = agentNumbers.filter { reimaging.contains($0.key) }
+      keepingDataDisks = Set(
+        spec.nodes.lazy.map(\.name).filter { [self] in keepsDataDisks($0, world) })
+      agentNumbers = agentNumbers.filter { keepingDataDisks.contains($0.key) }
       // Forget the manually attached devices of any domain that was undefined between two runs.
       devices = devices.filter { world.domains.named($0.key) != nil }
       running = [:]

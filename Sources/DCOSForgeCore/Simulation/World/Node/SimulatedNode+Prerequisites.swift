@@ -15,7 +15,7 @@ extension SimulatedNode {
   func isSatisfied(_ item: String) -> Bool {
     if item == "leftovers" {
       return scriptState != "broken"
-        && (dcos != .absent || isReimaged || data.isEmpty && !hasRegistered)
+        && (dcos != .absent || keepsDataDisks || data.isEmpty && !hasRegistered)
     }
     return !Self.lacking.contains(item) || satisfied.contains(item)
   }

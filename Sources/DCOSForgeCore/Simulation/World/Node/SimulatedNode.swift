@@ -1,5 +1,4 @@
 import ForgeDCOS
-import ForgeLibvirtXML
 package import ForgeModel
 package import ForgeNodeProtocol
 import ForgePorts
@@ -89,7 +88,7 @@ package struct SimulatedNode: Sendable {
   /// The mount points that failed because their disks have no file system.
   var failedMounts: [String] = []
   /// Whether DC/OS may be installed although the data disks have an earlier installation's state.
-  var isReimaged = false
+  var keepsDataDisks = false
   /// Whether the agent withholds `MOUNT` disks that lost their reservations, to protect their data.
   var withholdsDisks = false
   /// The DC/OS version whose packages were unpacked ahead of the installation, if any.
@@ -137,7 +136,8 @@ package struct SimulatedNode: Sendable {
   var restoreMark: UnfinishedRestore?
   /// The ZooKeeper data that restores and repairs have set aside.
   package internal(set) var replacedData: [String] = []
-  /// Whether a restore keeps ZooKeeper from starting, or a reimage keeps the Mesos agent down.
+  /// Whether a restore keeps ZooKeeper from starting, or a system disk wipe keeps the Mesos agent
+  /// down.
   var isFenced = false
   /// Whether a drain keeps the Mesos agent down.
   var isHeld = false

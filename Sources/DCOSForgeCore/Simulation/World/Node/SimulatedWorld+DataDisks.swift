@@ -80,7 +80,7 @@ extension SimulatedWorld {
     machines[disk]?.failedMounts = blank?.map(\.mount) ?? []
   }
 
-  mutating func mount(_ setup: DiskSetup, on disk: String) {
+  fileprivate mutating func mount(_ setup: DiskSetup, on disk: String) {
     guard var node = machines[disk] else { return }
     let replaced = setup.replacesLost ? node.failedMounts : []
     let before = node.mounted.map(\.mount).filter { !replaced.contains($0) }
@@ -100,5 +100,15 @@ extension SimulatedWorld {
     flushDataDisks(of: node)
     change(.changed(node.name, "disks"))
     if !replaced.isEmpty { startDCOS(disk) }
+  }
+}
+
+extension DiskSetup: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(.seconds(3)) { $0.mount(self, on: $1.disk) }
+    let node = try run.node
+    return node.mounted == disks && node.failedMounts.isEmpty
+      ? .done("all disks are set up")
+      : .failed("a data disk is not attached, or must not be formatted")
   }
 }

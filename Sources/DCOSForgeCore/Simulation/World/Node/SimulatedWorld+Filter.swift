@@ -15,7 +15,7 @@ extension SimulatedNode {
   }
 
   /// Returns the filter that `set-filter.sh` would load, or nil if it would change nothing.
-  func filterToLoad(for request: FilterRequest) -> PacketFilter? {
+  fileprivate func filterToLoad(for request: FilterRequest) -> PacketFilter? {
     guard let filter else {
       return (isInUse ? request.isRecorded : isSatisfied("package:ipset")) ? request.filter : nil
     }
@@ -29,13 +29,23 @@ extension SimulatedNode {
   }
 }
 
-extension SimulatedWorld {
-  mutating func load(_ filter: PacketFilter, on node: SimulatedNode) {
-    machines[node.disk]?.filter = filter
-    machines[node.disk]?.isFilterErased = false
-    change(.changed(node.name, "packet filter"))
+extension FilterRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    let filter = try run.node.filterToLoad(for: self)
+    if let filter {
+      try await run.work(.milliseconds(200)) { world, node in
+        world.machines[node.disk]?.filter = filter
+        world.machines[node.disk]?.isFilterErased = false
+        world.change(.changed(node.name, "packet filter"))
+      }
+    }
+    var report = try run.node.filterReport
+    report.isChanged = filter != nil
+    return .printed(report)
   }
+}
 
+extension SimulatedWorld {
   /// Returns a violation unless every node accepts exactly the nodes of the cluster file.
   func staleFilter(of spec: ClusterSpec) -> String? {
     guard spec.isClosed else { return nil }
@@ -53,18 +63,18 @@ extension SimulatedWorld {
 extension InvariantState {
   /// Returns a violation if DC/OS is installed or served on an open node, if a node is installed
   /// that the masters or the bootstrap node refuse, or if a filter shuts out a node that still runs.
-  func checkFilters(_ name: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
+  func checkFilters(_ name: NodeName, _ task: any NodeTask, _ world: SimulatedWorld) -> String? {
     guard spec.isClosed, let node = world.node(name), let address = node.address else { return nil }
     switch task {
-    case .serve where node.serving == nil && node.filter == nil,
-      .install where node.filter == nil && node.dcos == .absent:
-      return "open: \(task.kind.rawValue) on \(name) before it has a packet filter"
-    case .install:
+    case is ServeRequest where node.serving == nil && node.filter == nil,
+      is InstallRequest where node.filter == nil && node.dcos == .absent:
+      return "open: \(type(of: task).name) on \(name) before it has a packet filter"
+    case is InstallRequest:
       let refusing = (spec.nodes(.master) + spec.nodes(.bootstrap)).first {
         world.node($0.name)?.accepts(address) == false
       }
       return refusing.map { "open: \(name) is installed although \($0.name) refuses it" }
-    case .setFilter(let request) where request.isRecorded && request.filter != node.filter:
+    case let request as FilterRequest where request.isRecorded && request.filter != node.filter:
       let cut = node.filter?.nodes.subtracting(request.filter.nodes).sorted().first { address in
         world.disk(at: address).flatMap { world.machines[$0] }
           .map { $0.isUp && !$0.disk.hasPrefix("existing/") } == true

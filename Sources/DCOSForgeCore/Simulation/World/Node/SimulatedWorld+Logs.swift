@@ -15,9 +15,6 @@ extension SimulatedWorld {
     var isFromSystemd = false
   }
 
-  /// The duration of one request that follows the journal.
-  static let followTime = Duration.seconds(20)
-
   /// Returns the lines that units log for an event: the real messages, without log prefixes.
   func journalLines(_ event: WorldEvent) -> [JournalLine] {
     func line(_ node: NodeName, _ unit: String, _ text: String) -> JournalLine {
@@ -35,7 +32,7 @@ extension SimulatedWorld {
       case .broken: verb = "Failed to start"
       }
       return [line(node, "dcos-setup.service", "\(verb) Pkgpanda: Specialize DC/OS for this host.")]
-    case .taskStarted(let node, .generate):
+    case .taskStarted(let node, is GenerateRequest):
       return [line(node, LogSource.generateUnit, "Started dcosforge: generate.")]
     case .ensemble(let leader, let serving):
       return serving.map {
@@ -61,11 +58,11 @@ extension SimulatedWorld {
     (VirtualClock.calendarStart + moment.sinceStart.wholeMilliseconds) * 1000
   }
 
-  func logs(_ request: LogRequest, _ node: SimulatedNode) -> CommandResult {
+  fileprivate func logs(_ request: LogRequest, _ node: SimulatedNode) -> CommandResult {
     let clock = microseconds(now) / 1_000_000
     var entries = journalEntries(request, node, clock)
     if !request.follows { entries = entries.suffix(request.lines ?? entries.count).reversed() }
-    return Self.printed(
+    return .printed(
       LogReport.text(
         now: clock, journal: request.units.isEmpty ? nil : entries,
         containerStatus: request.container.map { _ in node.serving == nil ? 1 : 0 }))
@@ -96,7 +93,7 @@ extension SimulatedWorld {
 
   // MARK: evidence
 
-  func evidence(_ request: EvidenceRequest, _ node: SimulatedNode) -> CommandResult {
+  fileprivate func evidence(_ request: EvidenceRequest, _ node: SimulatedNode) -> CommandResult {
     let own = journal.filter { $0.node == node.name }.map { line in
       // The format imitates `journalctl -o short-iso`.
       "\(EventRecord.iso(microseconds(line.moment) / 1000)) \(node.hostname) \(line.unit)[1]: "
@@ -120,7 +117,26 @@ extension SimulatedWorld {
         ))
     }
     if request.role != .bootstrap { parts.append(("dcos", "\(node.dcos)\n", 0)) }
-    return Self.printed(EvidenceReport.text(parts))
+    return .printed(EvidenceReport.text(parts))
+  }
+}
+
+extension LogRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(follows ? .seconds(20) : run.time(\.exchange)) { $0.logs(self, $1) }
+  }
+}
+
+extension EvidenceRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.query { world, node in world.evidence(self, node) }
+  }
+}
+
+extension TaskOutputRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    let texts = files.map { "\($0.stream) of \($0.task.id)\n" }
+    return try await run.query { _, _ in .printed(TaskOutput.text(texts)) }
   }
 }
 

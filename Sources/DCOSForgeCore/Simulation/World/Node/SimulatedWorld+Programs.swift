@@ -1,7 +1,6 @@
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
-import ForgeSupport
 
 /// The record that `once.sh` keeps of the last program of one kind.
 struct SimulatedProgram: Sendable {
@@ -30,16 +29,6 @@ extension SimulatedNode {
 /// The operator's commands and scripts, which outlive their connection. The last line decides what
 /// one does: `sleep SECONDS`, `reboot`, `false`, or `fail on NODE…`. Any other takes a second.
 extension SimulatedWorld {
-  func steps(running program: OperatorProgram, _ text: String, _ attempt: OperatorProgram.Attempt)
-    -> [TaskStep]
-  {
-    let limit = now.advanced(by: .seconds(attempt.patience))
-    return [
-      .work(.zero, .startProgram(program, text, run: attempt.run)),
-      .wait(.program(program, until: limit)),
-    ]
-  }
-
   mutating func start(
     _ program: OperatorProgram, _ text: String, run: Int64, on node: SimulatedNode
   ) {
@@ -49,7 +38,7 @@ extension SimulatedWorld {
       return
     }
     guard last?.program != program || last?.run != run, !node.hasSucceeded(program) else { return }
-    let time = max(.seconds(1), Self.time(of: Self.lastLine(of: text)))
+    let time = max(.seconds(1), duration(of: Self.lastLine(of: text)))
     machines[node.disk]?.programs[program.kind] = SimulatedProgram(
       program: program, text: text, run: run, boot: node.boots, ends: now.advanced(by: time))
     machines[node.disk]?.startedPrograms.append(text)
@@ -80,13 +69,9 @@ extension SimulatedWorld {
     }
   }
 
-  func end(of program: OperatorProgram, until limit: Moment, on node: SimulatedNode) -> Moment? {
-    guard let record = node.programs[program.kind], record.program == program, now < limit
-    else { return nil }
-    return record.ends.map { min($0, limit) }
-  }
-
-  func report(of program: OperatorProgram, run: Int64, on node: SimulatedNode) -> CommandResult {
+  fileprivate func report(of program: OperatorProgram, run: Int64, on node: SimulatedNode)
+    -> CommandResult
+  {
     let last = node.programs[program.kind]
     var report = ScriptReport(node.hasSucceeded(program) ? .current : .busy)
     if let last, last.program == program, last.run == run {
@@ -96,10 +81,70 @@ extension SimulatedWorld {
         output: !fails ? "" : program.kind == .script ? last.text : "no mirror")
     }
     report.hasBooted = last?.boot != node.boots
-    return Self.printed(report.text)
+    return .printed(report)
   }
 
   private static func lastLine(of text: String) -> String {
     String(text.split(separator: "\n").last ?? "")
   }
+}
+
+extension OperatorScript: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.once(program, content, attempt)
+  }
+}
+
+extension OperatorCommandLine: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.once(program, line, attempt)
+  }
+}
+
+extension ProgramsRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.query { _, node in .printed(node.runningPrograms + NodeReport.end) }
+  }
+}
+
+extension TaskRun {
+  fileprivate func once(
+    _ program: OperatorProgram, _ text: String, _ attempt: OperatorProgram.Attempt
+  ) async throws(ForgeError) -> CommandResult {
+    let limit = try await launch(after: .zero) { world, node in
+      world.start(program, text, run: attempt.run, on: node)
+      return world.now.advanced(by: .seconds(attempt.patience))
+    }
+    try await wait { world, node in
+      guard let record = node.programs[program.kind], record.program == program, world.now < limit
+      else { return nil }
+      return record.ends.map { min($0, limit) }
+    }
+    return try change { $0.report(of: program, run: attempt.run, on: $1) }
+  }
+}
+
+extension ShellRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    try await run.work(duration(of: command)) { world, node in
+      if command.hasPrefix("systemctl ") { world.systemctl(command, on: node.disk) }
+      let words = command.split(separator: " ", maxSplits: 1).map(String.init)
+      let rest = words.count > 1 ? words[1] : ""
+      return switch words.first {
+      case "true", "sleep", "cat", "systemctl": .printed("")
+      case "false": CommandResult(status: .exited(1))
+      case "echo": .printed(rest + "\n")
+      case "exit": CommandResult(status: .exited(Int32(rest) ?? 2))
+      default: .failed("\(words.first ?? ""): command not found", status: 127)
+      }
+    }
+  }
+}
+
+private func duration(of command: String) -> Duration {
+  let words = command.split(separator: " ")
+  guard words.first == "sleep", words.count == 2, let seconds = Double(words[1]) else {
+    return .zero
+  }
+  return .milliseconds(Int64(max(0, min(seconds, 1_000_000)) * 1000))
 }

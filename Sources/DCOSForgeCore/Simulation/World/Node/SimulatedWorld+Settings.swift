@@ -1,48 +1,77 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Changes to a node's authorized keys and DNS resolvers.
-extension SimulatedWorld {
-  /// The new content of one file that a script replaces. A run can be killed between two files.
-  enum Setting: Sendable {
-    case keyRecord([String])
-    case keyFile(KeyEdit)
-    case hostKey(String)
-    case resolvers([IPv4Address])
+extension AuthorizeRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    let node = try run.node
+    if claim != nil, let other = node.claim, other != claim {
+      return .printed(AuthorizeReport.text(claimedBy: other))
+    }
+    var steps: [(time: Duration, body: TaskRun.Change<Void>)] = []
+    if let claim, node.claim == nil {
+      steps.append((.zero, { $0.claim(Adoption(claim: claim), on: $1.disk) }))
+    }
+    let wanted = AuthorizedKey(key)
+    let present = node.keys.file.compactMap(AuthorizedKey.init)
+    if !present.contains(where: { $0.blob == wanted?.blob && $0.options == wanted?.options }) {
+      let lines = key.split(separator: "\n").map(String.init)
+      steps.append(replacing("authorized keys") { $0.keys.file += lines })
+    }
+    try await run.work(steps)
+    return .printed(AuthorizeReport.text(isNew: !steps.isEmpty))
   }
+}
 
-  static func settingSteps(of task: NodeTask) -> [TaskStep] {
-    let settings: [Setting] =
-      switch task {
-      case .setKeys(_, let edit?):
-        [.keyRecord(edit.during), .keyFile(edit), .keyRecord(edit.after)]
-      case .setHostKey(let line): [.hostKey(line)]
-      case .setResolvers(let servers): [.resolvers(servers)]
-      default: []
-      }
-    return settings.map { .work(.milliseconds(100), .setting($0)) }
-  }
-
-  mutating func write(_ setting: Setting, on node: SimulatedNode) {
-    switch setting {
-    case .keyRecord(let lines): machines[node.disk]?.keys.added = lines
-    case .keyFile(let edit):
+extension KeysRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    if let edit {
       let removed = Set(edit.remove).subtracting([edit.own])
         .union(edit.ownLines.isEmpty ? [] : [edit.own])
-      machines[node.disk]?.keys.file =
-        edit.ownLines + node.keys.file.filter { !removed.contains(AuthorizedKey($0)?.blob ?? "") }
-        + edit.append
-    case .hostKey(let line):
-      guard let file = machines[node.disk]?.files.removeValue(forKey: HostKeyReport.uploadPath)
-      else { break }
-      machines[node.disk]?.files[HostKey.privatePath] = file
-      machines[node.disk]?.hostKey = HostKey.publicKey(inLine: line) ?? []
-    case .resolvers(let servers):
-      machines[node.disk]?.resolvers = ResolversReport(servers, isManaged: true)
+      func stays(_ line: String) -> Bool { !removed.contains(AuthorizedKey(line)?.blob ?? "") }
+      try await run.work([
+        replacing { $0.keys.added = edit.during },
+        replacing { $0.keys.file = edit.ownLines + $0.keys.file.filter(stays) + edit.append },
+        replacing { $0.keys.added = edit.after },
+      ])
     }
-    change(.changed(node.name, "settings"))
+    return .printed(try run.node.keys)
   }
+}
 
+extension HostKeyRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    let step = replacing { node in
+      guard let file = node.files.removeValue(forKey: Self.uploadPath) else { return }
+      node.files[HostKey.privatePath] = file
+      node.hostKey = HostKey.publicKey(inLine: publicLine) ?? []
+    }
+    try await run.work([step])
+    return .printed(NodeReport.end)
+  }
+}
+
+extension ResolversRequest: SimulatedTask {
+  func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
+    let report = ResolversReport(servers, isManaged: true)
+    try await run.work([replacing { $0.resolvers = report }])
+    return .printed(report)
+  }
+}
+
+/// Returns the step that replaces one file. A run can be killed between two of them.
+private func replacing(_ what: String = "settings", _ edit: @escaping (inout SimulatedNode) -> Void)
+  -> (time: Duration, body: TaskRun.Change<Void>)
+{
+  let body: TaskRun.Change<Void> = { world, node in
+    var node = node
+    edit(&node)
+    world.machines[node.disk] = node
+    world.change(.changed(node.name, what))
+  }
+  return (.milliseconds(100), body)
+}
+
+extension SimulatedWorld {
   /// Returns a violation if a node's keys, resolvers or packet filter differ from the cluster file.
   package func staleSetting(of spec: ClusterSpec, userKey: String) -> String? {
     func accepted(_ lines: [String]) -> Set<String> {

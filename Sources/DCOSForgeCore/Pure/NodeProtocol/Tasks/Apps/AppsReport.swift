@@ -3,17 +3,19 @@ import ForgeSupport
 import FoundationEssentials
 
 /// Marathon's apps and pods, from `app.raml`, `task.raml`, `podStatus.raml` and `queue.raml`.
-package struct AppsReport: Hashable, Sendable {
+package struct AppsReport: Hashable, QueryReport {
+  package static let query = ClusterQuery.apps
+
   /// The apps and pods by ID, without those of a trial.
   package var apps: [MarathonApp]
 
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "querying Marathon"
-    let report = try NodeReport(result, of: action, on: node.name.description)
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
     func read<Value: Decodable>(_ kind: ClusterQuery.Request.Kind, as type: Value.Type)
       throws(ForgeError) -> Value
     {
-      try report.answer(to: kind, of: action, on: node).answer(type, from: "Marathon", on: node)
+      try report.answer(to: kind).answer(type, from: "Marathon", on: node)
     }
     let all =
       try read(.appStatus, as: Apps.self).apps.map(\.app)

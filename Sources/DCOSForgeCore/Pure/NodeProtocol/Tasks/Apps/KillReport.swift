@@ -1,17 +1,15 @@
 package import ForgeModel
 
-/// Marathon's response to ``NodeTask/killReplica(path:at:)``. Only a later listing shows whether
-/// the replica has ended.
-package struct KillReport: Hashable, Sendable {
+/// Marathon's response to a ``KillRequest``. Only a later listing shows whether the replica
+/// has ended.
+package struct KillReport: Hashable, TaskReport {
   private static let kind = "kill"
 
   /// The reason why Marathon has not taken the request, if so.
   package let rejection: String?
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "killing a task"
-    let answer: HTTPResult = try NodeReport(result, of: action, on: "\(node)")
-      .record(Self.kind, of: action, on: "\(node)")
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    let answer: HTTPResult = try report.record(Self.kind)
     rejection = answer.isGood ? nil : answer.observation
   }
 
@@ -20,10 +18,19 @@ package struct KillReport: Hashable, Sendable {
   }
 }
 
-extension NodeScript {
-  static func killReplica(_ path: String, at address: IPv4Address) -> NodeScript {
-    NodeScript(
-      [("url", .text("http://\(address):8080\(path)"))],
-      files: [PackageResources.capture_sh, PackageResources.kill_replica_sh])
+/// A request to Marathon to kill the replica with this ``MarathonApp/killPath(of:)``.
+package struct KillRequest: NodeTask {
+  package typealias Report = KillReport
+  package static let name = "kill-replica"
+  package var action: String { "killing a task" }
+
+  package let path: String
+  package let address: IPv4Address
+
+  package init(path: String, at address: IPv4Address) {
+    self.path = path
+    self.address = address
   }
+
+  package var variables: ScriptVariables { ["url": "http://\(address):8080\(path)"] }
 }

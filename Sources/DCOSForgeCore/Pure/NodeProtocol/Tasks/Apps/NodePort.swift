@@ -14,7 +14,6 @@ package struct NodePort: Hashable, Sendable, CustomStringConvertible {
   package var description: String { "\(address)/\(port)" }
 }
 
-/// The result of ``NodeTask/probePorts(_:)``.
 package struct PortsReport: Hashable, Sendable {
   private struct Record: Codable { var open: String }
 
@@ -22,10 +21,8 @@ package struct PortsReport: Hashable, Sendable {
 
   package init(open: Set<NodePort>) { self.open = open }
 
-  package init(_ result: CommandResult, asked: [NodePort], on node: NodeName) throws(ForgeError) {
-    let action = "probing ports"
-    let record: Record = try NodeReport(result, of: action, on: "\(node)")
-      .record("ports", of: action, on: "\(node)")
+  package init(_ report: NodeReport, asked: [NodePort]) throws(ForgeError) {
+    let record: Record = try report.record("ports")
     let words = Set(record.open.split(separator: " "))
     open = Set(asked.filter { words.contains($0.description[...]) })
   }
@@ -36,13 +33,19 @@ package struct PortsReport: Hashable, Sendable {
   }
 }
 
-extension NodeScript {
-  static func probePorts(_ ports: [NodePort]) -> NodeScript {
-    NodeScript(
-      [("targets", .list(ports.map(\.description)))],
-      files: [
-        PackageResources.capture_sh, PackageResources.background_sh, PackageResources.sockets_sh,
-        PackageResources.probe_ports_sh,
-      ])
+package struct PortsRequest: NodeTask {
+  package static let name = "probe-ports"
+  package var action: String { "probing ports" }
+  package var outputLimit: Int { NodeReport.largeLimit }
+
+  package let ports: [NodePort]
+
+  package init(_ ports: [NodePort]) { self.ports = ports }
+
+  package var variables: ScriptVariables { ["targets": ports.map(\.description)] }
+
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError) -> PortsReport
+  {
+    try PortsReport(records(in: result, on: node), asked: ports)
   }
 }

@@ -91,14 +91,14 @@ struct MesosSummary {
   var slaves: [Slave]
   var frameworks: [Framework]
 
-  init(_ report: NodeReport, of action: String, on node: NodeSpec) throws(ForgeError) {
-    let reading = try report.answer(to: .summary, of: action, on: node)
+  init(_ report: NodeReport, from address: IPv4Address, on node: NodeName) throws(ForgeError) {
+    let reading = try report.answer(to: .summary)
     let answer = try reading.answer(Answer.self, from: "the Mesos master", on: node)
-    let proof = try report.answer(to: .master, of: action, on: node)
+    let proof = try report.answer(to: .master)
     if let fault = reading.leaderProblem(proof: proof) {
       throw ForgeError.queryFailure(from: "the Mesos master", on: node, fault)
     }
-    leader = proof.leaderAddress ?? "\(node.address)"
+    leader = proof.leaderAddress ?? "\(address)"
     slaves = answer.slaves
     frameworks = answer.frameworks
   }
@@ -106,7 +106,7 @@ struct MesosSummary {
 
 extension HTTPResult {
   func answer<Value: Decodable>(
-    _ type: Value.Type, from who: String, on node: NodeSpec
+    _ type: Value.Type, from who: String, on node: NodeName
   ) throws(ForgeError) -> Value {
     // The limit grows with the body, because Mesos's summary has about 60 JSON values in 1 KiB for
     // each agent.
@@ -126,15 +126,17 @@ extension HTTPResult {
 }
 
 extension ForgeError {
-  static func queryFailure(from who: String, on node: NodeSpec, _ seen: String) -> Self {
+  static func queryFailure(from who: String, on node: NodeName, _ seen: String) -> Self {
     ForgeError(
-      .step, "query to \(who) failed", on: node.name.description, observed: seen,
+      .step, "query to \(who) failed", on: node.description, observed: seen,
       next: [.run("status", to: "see which component is unhealthy")], disposition: .retry)
   }
 }
 
 /// The members of the cluster, as `dcos node` lists them.
-package struct NodesReport: Hashable, Sendable {
+package struct NodesReport: Hashable, QueryReport {
+  package static let query = ClusterQuery.nodes
+
   package struct Member: Hashable, Sendable {
     package enum Kind: String, Sendable {
       case agent
@@ -172,6 +174,8 @@ package struct NodesReport: Hashable, Sendable {
   package var members: [Member]
   /// The reason why Mesos-DNS could not list the masters, which then come from the cluster file.
   package var mesosDNSFailure: String?
+  /// The leader's entry, without its host name.
+  private let leading: Member
 
   private struct Master: Decodable {
     struct Info: Decodable {
@@ -192,12 +196,10 @@ package struct NodesReport: Hashable, Sendable {
     var ip: String
   }
 
-  package init(
-    _ result: CommandResult, on node: NodeSpec, of spec: ClusterSpec
-  ) throws(ForgeError) {
-    let action = "listing the nodes"
-    let report = try NodeReport(result, of: action, on: node.name.description)
-    let summary = try MesosSummary(report, of: action, on: node)
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
+    let summary = try MesosSummary(report, from: address, on: node)
     leader = summary.leader
     let agents = summary.slaves.map { slave in
       Member(
@@ -208,28 +210,39 @@ package struct NodesReport: Hashable, Sendable {
     }
     // The leader's ID and fault domain are optional details, so failing to read them is not an
     // error.
-    let master = (try? report.answer(to: .master, of: action, on: node))
+    let master = (try? report.answer(to: .master))
       .flatMap { $0.isGood ? ReportText.decode(Master.self, from: $0.text)?.content.info : nil }
-    let hosts = try report.answer(to: .hosts, of: action, on: node)
-    var named: [Host] = []
+    let hosts = try report.answer(to: .hosts)
+    leading = Member(
+      hostname: "", ip: leader, id: master?.id, kind: .leader,
+      region: master?.domain?.fault?.region?.name, zone: master?.domain?.fault?.zone?.name)
+    members = agents.sorted(by: Self.isBefore)
     do throws(ForgeError) {
-      named = try hosts.answer([Host].self, from: "Mesos-DNS", on: node).filter { !$0.ip.isEmpty }
+      let named = try hosts.answer([Host].self, from: "Mesos-DNS", on: node).filter {
+        !$0.ip.isEmpty
+      }
       if named.isEmpty { mesosDNSFailure = "no master records" }
+      add(masters: named)
     } catch {
       mesosDNSFailure = error.observed
     }
-    if named.isEmpty {
-      named = spec.nodes(.master).map { Host(host: "\($0.name)", ip: "\($0.address)") }
+  }
+
+  /// Returns the report with the cluster file's masters, if Mesos-DNS has listed none.
+  package func addingMasters(of spec: ClusterSpec) -> NodesReport {
+    guard mesosDNSFailure != nil else { return self }
+    var report = self
+    report.add(masters: spec.nodes(.master).map { Host(host: "\($0.name)", ip: "\($0.address)") })
+    return report
+  }
+
+  private mutating func add(masters: [Host]) {
+    let entries = masters.map { host in
+      var member = host.ip == leader ? leading : Member(hostname: "", ip: host.ip, kind: .master)
+      member.hostname = host.host
+      return member
     }
-    let leader = leader
-    let masters = named.map { host in
-      let leads = host.ip == leader
-      return Member(
-        hostname: host.host, ip: host.ip, id: leads ? master?.id : nil,
-        kind: leads ? .leader : .master, region: leads ? master?.domain?.fault?.region?.name : nil,
-        zone: leads ? master?.domain?.fault?.zone?.name : nil)
-    }
-    members = agents.sorted(by: Self.isBefore) + masters.sorted(by: Self.isBefore)
+    members += entries.sorted(by: Self.isBefore)
   }
 
   package func missingAgents(of spec: ClusterSpec) -> [NodeSpec] {
@@ -246,7 +259,9 @@ package struct NodesReport: Hashable, Sendable {
 }
 
 /// The services that are registered with Mesos, as `dcos service` lists them.
-package struct ServicesReport: Hashable, Sendable {
+package struct ServicesReport: Hashable, QueryReport {
+  package static let query = ClusterQuery.services
+
   /// A service, which Mesos calls a framework.
   package struct Service: Hashable, Sendable {
     package var name: String
@@ -269,10 +284,10 @@ package struct ServicesReport: Hashable, Sendable {
   /// The agents, sorted by address.
   package var agents: [AgentCapacity]
 
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "listing the services"
-    let report = try NodeReport(result, of: action, on: node.name.description)
-    let summary = try MesosSummary(report, of: action, on: node)
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
+    let summary = try MesosSummary(report, from: address, on: node)
     leader = summary.leader
     services = summary.frameworks.map { framework in
       Service(
@@ -288,13 +303,15 @@ package struct ServicesReport: Hashable, Sendable {
 }
 
 /// Marathon's `/v2/info` response, as `dcos marathon about` prints it.
-package struct MarathonReport: Hashable, Sendable {
+package struct MarathonReport: Hashable, QueryReport {
+  package static let query = ClusterQuery.marathon
+
   package var content: JSONValue
 
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "querying Marathon"
-    let report = try NodeReport(result, of: action, on: node.name.description)
-    let reading = try report.answer(to: .marathon, of: action, on: node)
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
+    let reading = try report.answer(to: .marathon)
     content = .object(
       try reading.answer([String: JSONValue].self, from: "Marathon", on: node)
         .sorted { $0.key < $1.key }.map { JSONValue.Member(name: $0.key, value: $0.value) })

@@ -76,15 +76,22 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
     }
   }
 
+  var services: String {
+    switch self {
+    case .nodes, .services, .settings, .maintenance: "Mesos"
+    case .marathon, .deployments, .apps: "Marathon"
+    case .workloads: "Marathon and Metronome"
+    case .agentState: "the Mesos agent"
+    }
+  }
+
   package static func text(_ answers: [(Request.Kind, HTTPResult)]) -> String {
     answers.map { NodeReport.line($0.rawValue, $1) }.joined() + NodeReport.end
   }
 }
 
 extension NodeReport {
-  func answer(
-    to kind: ClusterQuery.Request.Kind, of action: String, on node: NodeSpec
-  ) throws(ForgeError) -> HTTPResult {
-    try record(kind.rawValue, of: action, on: node.name.description)
+  func answer(to kind: ClusterQuery.Request.Kind) throws(ForgeError) -> HTTPResult {
+    try record(kind.rawValue)
   }
 }

@@ -2,7 +2,9 @@ package import ForgeModel
 import ForgeSupport
 
 /// Marathon's deployments in progress.
-package struct DeploymentsReport: Hashable, Sendable {
+package struct DeploymentsReport: Hashable, QueryReport {
+  package static let query = ClusterQuery.deployments
+
   private struct Deployment: Decodable {
     var id: String
     var affectedApps: [String]?
@@ -13,10 +15,10 @@ package struct DeploymentsReport: Hashable, Sendable {
   package var apps: [String]
   package var ids: [String]
 
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "querying Marathon"
-    let report = try NodeReport(result, of: action, on: node.name.description)
-    let reading = try report.answer(to: .deployments, of: action, on: node)
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
+    let reading = try report.answer(to: .deployments)
     let deployments = try reading.answer([Deployment].self, from: "Marathon", on: node)
     ids = deployments.map(\.id)
     apps = deployments.flatMap {
@@ -27,7 +29,9 @@ package struct DeploymentsReport: Hashable, Sendable {
 }
 
 /// The state that a Mesos agent reports about itself.
-package struct AgentStateReport: Hashable, Sendable {
+package struct AgentStateReport: Hashable, QueryReport {
+  package static let query = ClusterQuery.agentState
+
   private struct Answer: Decodable {
     struct Framework: Decodable {
       enum CodingKeys: String, CodingKey { case name, executors, ended = "completed_executors" }
@@ -95,16 +99,16 @@ package struct AgentStateReport: Hashable, Sendable {
   /// Whether the agent may restart with more attributes, as DC/OS configures it.
   package var allowsAddedAttributes = false
 
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "querying the Mesos agent"
-    let report = try NodeReport(result, of: action, on: node.name.description)
-    let reading = try report.answer(to: .agent, of: action, on: node)
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
+    let reading = try report.answer(to: .agent)
     let answer = try reading.answer(Answer.self, from: "the Mesos agent", on: node)
     id = answer.id
     startTime = answer.startTime
     attributes = AgentAttributes(answer.flags?.attributes ?? "")
     allowsAddedAttributes = answer.flags?.policy == "additive"
-    volumes = answer.reserved?.volumes(on: node.address.description) ?? []
+    volumes = answer.reserved?.volumes(on: address.description) ?? []
     let reserved = (answer.reserved ?? [:]).values.joined().filter {
       $0.reservations?.contains { $0.type == "DYNAMIC" } == true
     }

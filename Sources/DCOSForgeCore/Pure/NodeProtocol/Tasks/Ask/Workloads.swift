@@ -3,7 +3,9 @@ import ForgeSupport
 import FoundationEssentials
 
 /// The app, pod, group and job definitions stored in Marathon and Metronome.
-package struct Workloads: Hashable, Sendable {
+package struct Workloads: Hashable, QueryReport {
+  package static let query = ClusterQuery.workloads
+
   /// The maximum size of all definitions. It allows for 10,000 apps of 6 kB, which is three times
   /// the size of Marathon's largest example app.
   static let byteLimit = 64_000_000
@@ -27,13 +29,13 @@ package struct Workloads: Hashable, Sendable {
     }
   }
 
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "querying Marathon and Metronome"
-    let report = try NodeReport(result, of: action, on: node.name.description)
-    let apps = try report.answer(to: .apps, of: action, on: node)
-    let pods = try report.answer(to: .pods, of: action, on: node)
-    let groups = try report.answer(to: .groups, of: action, on: node)
-    let jobs = try report.answer(to: .jobs, of: action, on: node)
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
+    let apps = try report.answer(to: .apps)
+    let pods = try report.answer(to: .pods)
+    let groups = try report.answer(to: .groups)
+    let jobs = try report.answer(to: .jobs)
     self.init(
       apps: Self.body(of: apps), pods: Self.body(of: pods), groups: Self.body(of: groups),
       jobs: Self.body(of: jobs))

@@ -1,6 +1,7 @@
 package import ForgeModel
 import ForgeSupport
 
+/// The archiving of a node's settings, and optionally a master's data, in a file on the node.
 package struct BackupRequest: Hashable, Sendable {
   /// The master to query for apps, jobs and agents, or nil for the backup of an agent.
   package var master: IPv4Address?
@@ -30,7 +31,7 @@ package struct BackupRequest: Hashable, Sendable {
 }
 
 /// The backup archive that a node created.
-package struct BackupReport: Hashable, Sendable {
+package struct BackupReport: Hashable, TaskReport {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "backup"
 
@@ -68,10 +69,8 @@ package struct BackupReport: Hashable, Sendable {
   /// Whether ZooKeeper writes to a transaction log that was deleted. The archive contains that log.
   package var hasDeletedLog: Bool
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "creating the backup"
-    let report = try NodeReport(result, of: action, on: node.description)
-    let record: Record = try report.record(Record.kind, of: action, on: node.description)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    let record: Record = try report.record(Record.kind)
     guard record.status == 0, let sum = SHA256Sum(record.sum) else {
       throw ForgeError(
         .step, "backup failed", on: node.description,
@@ -92,24 +91,17 @@ package struct BackupReport: Hashable, Sendable {
   }
 }
 
-extension NodeScript {
-  static func backUp(_ request: BackupRequest) -> NodeScript {
-    let program = request.needsNewSnapshot ? PackageResources.prompt_snapshot_py : []
-    return NodeScript(
-      [
-        ("address", .text(request.master?.description ?? "")),
-        ("with_data", .text(request.includesData ? "1" : "0")),
-        ("cluster", .text(request.cluster)),
-        ("removes", .text(request.onlyRemovesArchive ? "1" : "0")),
-        ("peers", .list(request.peers.map(\.description))),
-        ("is_offline", .text(request.isOffline ? "1" : "0")),
-        ("with_older", .text(request.includesOlderSnapshots ? "1" : "0")),
-        ("is_partial", .text(request.isPartial ? "1" : "0")),
-        ("snapshot_program", .text(String(decoding: program, as: UTF8.self))),
-      ],
-      files: [
-        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.mesos_sh,
-        PackageResources.back_up_sh,
-      ])
+extension BackupRequest: NodeTask {
+  package typealias Report = BackupReport
+  package static let name = "back-up"
+  package var action: String { "creating the backup" }
+
+  package var variables: ScriptVariables {
+    [
+      "address": master, "with_data": includesData, "cluster": cluster, "peers": peers,
+      "removes": onlyRemovesArchive, "is_offline": isOffline, "with_older": includesOlderSnapshots,
+      "is_partial": isPartial,
+      "snapshot_program": needsNewSnapshot ? NodeScript.file("prompt_snapshot.py") : "",
+    ]
   }
 }

@@ -73,51 +73,41 @@ package enum RebuildState: String, Codable, Sendable {
   case committed
 }
 
-package struct RestoreReport: Codable, Hashable, Sendable {
+package struct RestoreReport: Hashable, SingleRecordReport {
+  package static let kind = "restore"
+
   /// The path at which the node keeps the replaced data, or an empty string if it replaced none.
   package var kept: String
   package var note = ""
 
   package init(kept: String) { self.kept = kept }
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "restoring the backup"
-    let name = node.description
-    self = try NodeReport(result, of: action, on: name).record("restore", of: action, on: name)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    self = try report.record(Self.kind)
     kept = kept.shortened(to: 400)
     note = note.shortened(to: 200)
   }
-
-  package var text: String { NodeReport.line("restore", self) + NodeReport.end }
 }
 
-extension NodeScript {
-  static func restore(_ request: RestoreRequest) -> NodeScript {
-    func flag(_ isSet: Bool) -> Value { .text(isSet ? "1" : "0") }
-    let program: [UInt8] =
-      switch request.part {
-      case .fenceSource, .stage: PackageResources.detach_zookeeper_py
-      case .keys: PackageResources.put_etcd_keys_py
-      default: []
+extension RestoreRequest: NodeTask {
+  package typealias Report = RestoreReport
+  package static let name = "restore"
+  package var action: String { "restoring the backup" }
+
+  package var variables: ScriptVariables {
+    let program =
+      switch part {
+      case .fenceSource, .stage: NodeScript.file("detach_zookeeper.py")
+      case .keys: NodeScript.file("put_etcd_keys.py")
+      default: ""
       }
-    return NodeScript(
-      [
-        ("part", .text(request.part.rawValue)), ("archive", .text(RestoreRequest.archivePath)),
-        ("size", .text("\(request.size.bytes >> 10)")),
-        ("unpacked", .text("\(request.unpacked.bytes >> 10)")),
-        ("address", .text("\(request.address)")),
-        ("masters", .list(request.masters.map(\.description))),
-        ("with_zookeeper", flag(request.stores.contains(.zooKeeper))),
-        ("with_etcd", flag(request.stores.contains(.etcd))),
-        ("with_users", flag(request.stores.contains(.users) && !request.rebuilds)),
-        ("rebuilds", flag(request.rebuilds)), ("with_overlay", flag(request.replacesOverlay)),
-        ("epoch", .text("\(request.epoch)")), ("force", flag(request.force)),
-        ("mark", .text(request.mark?.json ?? "")),
-        ("program", .text(String(decoding: program, as: UTF8.self))),
-      ],
-      files: [
-        PackageResources.dcos_sh, PackageResources.mesos_sh, PackageResources.stores_sh,
-        PackageResources.restore_sh,
-      ])
+    return [
+      "part": part.rawValue, "archive": Self.archivePath, "size": size.bytes >> 10,
+      "unpacked": unpacked.bytes >> 10, "address": address, "masters": masters,
+      "with_zookeeper": stores.contains(.zooKeeper), "with_etcd": stores.contains(.etcd),
+      "with_users": stores.contains(.users) && !rebuilds, "rebuilds": rebuilds,
+      "with_overlay": replacesOverlay, "epoch": epoch, "force": force, "mark": mark?.json,
+      "program": program,
+    ]
   }
 }

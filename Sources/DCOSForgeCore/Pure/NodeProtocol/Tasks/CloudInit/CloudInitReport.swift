@@ -2,15 +2,27 @@ package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-extension NodeScript {
-  /// A script that waits for cloud-init for up to an hour, longer than the caller's timeout.
-  static var awaitCloudInit: NodeScript {
-    NodeScript(
-      [("cloud_init_limit", .text("3600"))],
-      files: [
-        PackageResources.capture_sh, PackageResources.survey_sh,
-        PackageResources.await_cloud_init_sh,
-      ])
+/// The wait for cloud-init, for up to an hour, which is longer than the caller's timeout.
+package struct CloudInitRequest: NodeTask {
+  package static let name = "await-cloud-init"
+  package var action: String { "waiting for cloud-init" }
+
+  package let wanted: NodeSpec
+
+  package init(for wanted: NodeSpec) { self.wanted = wanted }
+
+  package var variables: ScriptVariables { ["cloud_init_limit": 3600] }
+
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError)
+    -> CloudInitReport
+  {
+    do throws(ForgeError) {
+      return try CloudInitReport(records(in: result, on: node), on: wanted)
+    } catch {
+      var error = error
+      error.code = .cloudInit
+      throw error
+    }
   }
 }
 
@@ -59,18 +71,8 @@ package struct CloudInitReport: Sendable {
   private static let warningLimit = 5
 
   /// Throws if a failed module left the node with the wrong host name or disk size.
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let record: Record
-    do throws(ForgeError) {
-      let action = "waiting for cloud-init"
-      let name = node.name.description
-      record = try NodeReport(result, of: action, on: name).record(
-        Record.kind, of: action, on: name)
-    } catch {
-      var error = error
-      error.code = .cloudInit
-      throw error
-    }
+  package init(_ report: NodeReport, on node: NodeSpec) throws(ForgeError) {
+    let record: Record = try report.record(Record.kind)
     let errors = Self.read(Problems.self, record.result)?.errors ?? []
     // On a machine that dcosforge did not create, it did not configure cloud-init either, so
     // nothing is required of cloud-init.

@@ -1,6 +1,6 @@
 import ForgeSupport
 
-/// The diagnostic information from ``NodeTask/collectEvidence(_:)``, one part per command.
+/// The diagnostic information from an ``EvidenceRequest``, one part per command.
 package struct EvidenceReport: Sendable {
   private struct Record: Codable, Hashable {
     static let kind = "part"

@@ -1,3 +1,4 @@
+import ForgeDCOS
 package import ForgeModel
 
 package struct EvidenceRequest: Hashable, Sendable {
@@ -14,5 +15,25 @@ package struct EvidenceRequest: Hashable, Sendable {
     self.role = role
     self.version = version
     self.address = address
+  }
+}
+
+extension EvidenceRequest: NodeTask {
+  package static let name = "collect-evidence"
+  package var action: String { "collecting evidence" }
+  package var outputLimit: Int { NodeReport.largeLimit }
+
+  package var variables: ScriptVariables {
+    let usual = LogSource.usual(for: role, version)
+    let others = ["chronyd.service", "docker.service", "ntpd.service", "sshd.service"]
+    return [
+      "role": role.rawValue, "address": address, "units": Set(usual.units + others).sorted(),
+      "journal_units": Set(usual.units + ["docker.service"]).sorted(),
+      "container": usual.container, "seconds": Self.seconds, "limit": Self.byteLimit,
+    ]
+  }
+
+  package func report(of result: CommandResult, on node: NodeName) -> EvidenceReport {
+    EvidenceReport(result.standardOutput)
   }
 }

@@ -1,6 +1,6 @@
 package import ForgeModel
 
-extension FactsReport {
+extension FactsReport: TaskReport {
   private struct NodeRecord: Codable, Hashable {
     static let kind = "node"
 
@@ -89,14 +89,12 @@ extension FactsReport {
 
   private static let installation = "dcos"
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "reading the node's facts"
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
     let name = node.description
-    let report = try NodeReport(result, of: action, on: name)
     let bootstrap = report.records(BootstrapRecord.kind, as: BootstrapRecord.self).last
-    let own: NodeRecord = try report.record(NodeRecord.kind, of: action, on: name)
-    let time: TimeRecord = try report.record(TimeRecord.kind, of: action, on: name)
-    let dcos: InstallationRecord = try report.record(Self.installation, of: action, on: name)
+    let own: NodeRecord = try report.record(NodeRecord.kind)
+    let time: TimeRecord = try report.record(TimeRecord.kind)
+    let dcos: InstallationRecord = try report.record(Self.installation)
     self.init(
       hostname: own.hostname,
       prerequisites: report.records(PrerequisiteRecord.kind),

@@ -27,3 +27,19 @@ package struct FactsRequest: Hashable, Sendable {
     self.serving = serving
   }
 }
+
+extension FactsRequest: NodeTask {
+  package typealias Report = FactsReport
+  package static let name = "facts"
+  package var action: String { "reading the node's facts" }
+
+  package var variables: ScriptVariables {
+    let own: ScriptVariables = [
+      "claim_file": isExisting ? AuthorizeReport.claimPath : "", "account": account,
+      "serving_folder": serving?.directory, "serving_image": serving?.image,
+      "serving_published": serving?.published,
+    ]
+    return preparation.variables + time.variables + own
+      + FilterRequest.variables(digest: filterDigest)
+  }
+}

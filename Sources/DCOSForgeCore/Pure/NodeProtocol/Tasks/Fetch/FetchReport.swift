@@ -63,21 +63,20 @@ package struct FetchReport: Hashable, Sendable {
   }
 
   /// Throws if a file is missing, is not what DC/OS expects, or downloads too slowly.
-  package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
-    let action = "fetching from the bootstrap node"
-    let report = try NodeReport(result, of: action, on: node.description)
+  package init(_ report: NodeReport, url: String, on node: NodeName) throws(ForgeError) {
     var files: [String: Record] = [:]
     for file in report.records(Record.kind, as: Record.self) { files[file.name] = file }
     func file(_ name: String) throws(ForgeError) -> Record {
       guard let file = files[name] else {
         throw ForgeError(
-          .step, "\(action) returned no \(name) record", on: node.description, disposition: .retry)
+          .step, "\(report.action) returned no \(name) record", on: node.description,
+          disposition: .retry)
       }
       guard file.reading.isGood else { throw Self.missing(file, url: url, on: node) }
       return file
     }
     let script = try file("script")
-    let burnt: URLsRecord = try report.record(URLsRecord.kind, of: action, on: node.description)
+    let burnt: URLsRecord = try report.record(URLsRecord.kind)
     let latest = try file("latest")
     let archive = try file("archive")
     let sample = try file("sample")

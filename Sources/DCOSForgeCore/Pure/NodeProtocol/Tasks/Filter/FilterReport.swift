@@ -54,8 +54,8 @@ package struct SavedFilter: Hashable, Sendable {
 }
 
 /// A node's packet filter, and the machines that are connected to the node.
-package struct FilterReport: Codable, Hashable, Sendable {
-  static let kind = "packet-filter"
+package struct FilterReport: Hashable, SingleRecordReport {
+  package static let kind = "packet-filter"
 
   private var text: String
   private var access: String?
@@ -78,12 +78,6 @@ package struct FilterReport: Codable, Hashable, Sendable {
     self.inner = inner
   }
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "loading the packet filter"
-    let name = node.description
-    self = try NodeReport(result, of: action, on: name).record(Self.kind, of: action, on: name)
-  }
-
   package var state: FilterState { FilterState(text) }
   package var saved: SavedFilter? { access.flatMap { SavedFilter($0[...]) } }
 
@@ -102,6 +96,4 @@ package struct FilterReport: Codable, Hashable, Sendable {
         ? [] : refused.map { (source, $0) }
     }
   }
-
-  package var output: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }

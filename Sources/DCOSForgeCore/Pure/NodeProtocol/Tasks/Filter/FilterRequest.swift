@@ -32,9 +32,9 @@ package struct FilterRequest: Hashable, Sendable {
   ]
 
   /// The variables of `clients.sh`.
-  static func variables(digest: String) -> [(name: String, value: NodeScript.Value)] {
+  static func variables(digest: String) -> ScriptVariables {
     let pattern = innerInterfaces.map { $0.replacing("+", with: "[^ ]*") }.joined(separator: "|")
-    return [("filter_digest", .text(digest)), ("inner_interfaces", .text(pattern))]
+    return ["filter_digest": digest, "inner_interfaces": pattern]
   }
 
   /// The most ranges in one rule: iptables's `multiport` takes 15 ports, and a range counts as two.
@@ -71,19 +71,34 @@ package struct FilterRequest: Hashable, Sendable {
     ]
     return chains.joined().joined(separator: "\n")
   }
+}
 
-  var script: NodeScript {
-    NodeScript(
-      Self.variables(digest: filter.digest) + [
-        ("is_recorded", .text(isRecorded ? "1" : "0")), ("address", .text(address.description)),
-        ("access", .text(SavedFilter(filter).text)), ("ssh_port", .text(String(sshPort))),
-        ("nodes", .list(filter.nodes.sorted().map(\.description))),
-        ("iptables_rules", .text(rules(v6: false))), ("ip6tables_rules", .text(rules(v6: true))),
-      ],
-      files: [
-        PackageResources.dcos_sh, PackageResources.fixes_sh, PackageResources.filter_sh,
-        PackageResources.clients_sh, PackageResources.load_filter_sh,
-        PackageResources.set_filter_sh,
-      ])
+extension FilterRequest: NodeTask {
+  package static let name = "set-filter"
+  package var action: String { "loading the packet filter" }
+
+  package var variables: ScriptVariables {
+    Self.variables(digest: filter.digest) + [
+      "is_recorded": isRecorded, "address": address, "access": SavedFilter(filter).text,
+      "ssh_port": sshPort, "nodes": filter.nodes.sorted(), "iptables_rules": rules(v6: false),
+      "ip6tables_rules": rules(v6: true),
+    ]
+  }
+
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError)
+    -> FilterReport
+  {
+    do throws(ForgeError) {
+      return try FilterReport(records(in: result, on: node), on: node)
+    } catch {
+      guard error.disposition != .retry, !result.succeeded else { throw error }
+      var error = error
+      error.code = error.code ?? .filterFailed
+      error.next = [
+        .run("up", to: "install ipset if its package is missing"),
+        .external(.fixNode, "reinstall ipset and iptables on the node, and run the command again"),
+      ]
+      throw error
+    }
   }
 }

@@ -17,7 +17,7 @@ package struct GenerationFinding: Hashable, Sendable {
 }
 
 /// The result of running `dcos_generate_config.sh`.
-package struct GenerateReport: Hashable, Sendable {
+package struct GenerateReport: Hashable, TaskReport {
   /// Whether `genconf/serve` was generated anew, rather than found current.
   package var changed: Bool
   package var findings: [GenerationFinding]
@@ -55,10 +55,8 @@ package struct GenerateReport: Hashable, Sendable {
   }
 
   /// Stores the errors that DC/OS reports in ``findings``, instead of throwing them.
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "generating DC/OS"
-    let report = try NodeReport(result, of: action, on: node.description)
-    let record: Record = try report.record(Record.kind, of: action, on: node.description)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    let record: Record = try report.record(Record.kind)
     switch record.state {
     case "current": self.init(changed: false)
     case "generated", "joined": self.init(changed: true)

@@ -1,5 +1,6 @@
 package import ForgeModel
 
+/// A detached run of `dcos_generate_config.sh` on the bootstrap node, and the wait for it.
 package struct GenerateRequest: Hashable, Sendable {
   /// The directory on the bootstrap node that contains the installer and `genconf/`.
   package var directory: String
@@ -37,5 +38,20 @@ package struct GenerateRequest: Hashable, Sendable {
     self.directory = directory
     self.installer = installer
     self.inputs = inputs
+  }
+}
+
+extension GenerateRequest: NodeTask {
+  package typealias Report = GenerateReport
+  package static let name = "generate"
+  package var action: String { "generating DC/OS" }
+  package var outputLimit: Int { NodeReport.largeLimit }
+
+  package var variables: ScriptVariables {
+    [
+      "folder": directory, "installer": fileName, "sha256": installer, "inputs": inputs,
+      "proof": proof.map { ["\($0.id)", $0.root, $0.directory] } ?? [String](),
+      "releases": releases,
+    ]
   }
 }

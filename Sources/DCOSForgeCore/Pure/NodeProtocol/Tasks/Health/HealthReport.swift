@@ -40,7 +40,7 @@ package struct UnitState: Hashable, Sendable {
 
 /// The health data that one SSH exchange reads from a node and its components. A value is nil or
 /// empty if its command had not finished when the node ran out of time.
-package struct HealthReport: Hashable, Sendable {
+package struct HealthReport: Hashable, TaskReport {
   /// Whether the health script finished before the caller's timeout.
   package var isComplete = true
   package var installation: InstallationRecord
@@ -204,10 +204,6 @@ package struct HealthReport: Hashable, Sendable {
     }
   }
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    try self.init(NodeReport(result, of: Self.action, on: node.description), on: node)
-  }
-
   /// Parses the output of a check that timed out. It must have at least the installation record.
   package init?(cutOff output: String, on node: NodeName) {
     guard let report = try? Self(NodeReport(reading: output), on: node) else { return nil }
@@ -215,9 +211,7 @@ package struct HealthReport: Hashable, Sendable {
     isComplete = false
   }
 
-  private static let action = "checking health"
-
-  private init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
     var failures: [Question: OutcomeRecord] = [:]
     func outcome(_ question: Question) -> OutcomeRecord? {
       report.records(question.rawValue, as: OutcomeRecord.self).last
@@ -227,8 +221,7 @@ package struct HealthReport: Hashable, Sendable {
       if let found, found.status != 0 { failures[question] = found }
       return found
     }
-    installation = try report.record(
-      Self.installation, of: Self.action, on: node.description)
+    installation = try report.record(Self.installation)
     active = ActiveConfiguration(report)
     time = report.records(TimeRecord.kind, as: TimeRecord.self).last
     clock = report.records(ClockRecord.kind, as: ClockRecord.self).last

@@ -1,3 +1,4 @@
+import ForgeDCOS
 package import ForgeModel
 
 package struct HealthRequest: Hashable, Sendable {
@@ -42,5 +43,34 @@ package struct HealthRequest: Hashable, Sendable {
     self.runsChecks = runsChecks
     self.pingsPeers = pingsPeers
     self.seconds = seconds
+  }
+}
+
+extension HealthRequest: NodeTask {
+  package typealias Report = HealthReport
+  package static let name = "read-health"
+  package var action: String { "checking health" }
+  package var outputLimit: Int { NodeReport.largeLimit }
+
+  /// Without its comments, which are a third of a script that every check sends to every node.
+  private static let body = NodeScript.body(of: name).utf8
+    .split(separator: 0x0A, omittingEmptySubsequences: false)
+    .filter { !$0.drop { $0 == 0x20 }.starts(with: "# ".utf8) }
+    .map { String(decoding: $0, as: UTF8.self) }.joined(separator: "\n")
+
+  package var script: String { variables.text + Self.body }
+
+  package var variables: ScriptVariables {
+    let probes = HealthProbe.list(for: self)
+    let ports = targets.flatMap { target in target.ports.map { "\(target.address)/\($0)" } }
+    return [
+      "address": address, "member": role != .bootstrap, "zookeeper": role == .master,
+      "neighbours": !role.isAgent, "account": account, "limit": seconds, "peers": peers,
+      "hang_seconds": HealthProbe.hangSeconds, "targets": ports, "resolvers": resolvers,
+      "timed_units": HealthComponent.clock.units(for: role), "runs_checks": runsChecks,
+      "pings_peers": pingsPeers, "units": HealthProbe.hostUnits, "paths": HealthProbe.paths,
+      "probe_names": probes.map(\.kind.rawValue), "probe_urls": probes.map(\.url),
+      "probe_accepts": probes.map(\.kind.accept), "probe_fields": probes.map(\.kind.fields),
+    ]
   }
 }

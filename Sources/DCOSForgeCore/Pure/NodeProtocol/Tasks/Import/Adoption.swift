@@ -19,14 +19,15 @@ package struct Adoption: Hashable, Sendable {
   }
 }
 
-extension NodeScript {
-  static func claim(_ adoption: Adoption) -> NodeScript {
-    NodeScript(
-      [
-        ("claim", .text(adoption.claim)), ("claim_file", .text(AuthorizeReport.claimPath)),
-        ("inputs", .text(adoption.inputs)), ("id", .text(adoption.id)),
-        ("old_claim", .text(adoption.oldClaim)), ("old_inputs", .text(adoption.oldInputs)),
-        ("attributes", .list(adoption.attributes.map { [$0] } ?? [])),
-      ], files: [PackageResources.dcos_sh, PackageResources.active_sh, PackageResources.claim_sh])
+extension Adoption: NodeTask {
+  package typealias Report = AuthorizeReport
+  package static let name = "claim"
+  package var action: String { "marking the node as managed" }
+
+  package var variables: ScriptVariables {
+    [
+      "claim": claim, "claim_file": AuthorizeReport.claimPath, "inputs": inputs, "id": id,
+      "old_claim": oldClaim, "old_inputs": oldInputs, "attributes": [attributes].compactMap(\.self),
+    ]
   }
 }

@@ -7,19 +7,21 @@ package enum LeaseRequest: Hashable, Sendable {
   case read
   case write(Lease)
   case remove(uuid: String)
+}
 
-  var script: NodeScript {
+extension LeaseRequest: NodeTask {
+  package typealias Report = MaintenanceReport
+  package static let name = "lease"
+  package var action: String { "keeping the lease" }
+
+  package var variables: ScriptVariables {
     let (part, uuid, line) =
       switch self {
       case .read: ("read", "", "")
       case .write(let lease): ("write", lease.uuid, lease.line)
       case .remove(let uuid): ("remove", uuid, "")
       }
-    return NodeScript(
-      [
-        ("part", .text(part)), ("uuid", .text(uuid)), ("lease", .text(line)),
-        ("claim_file", .text(AuthorizeReport.claimPath)),
-      ], files: [PackageResources.lease_sh])
+    return ["part": part, "uuid": uuid, "lease": line, "claim_file": AuthorizeReport.claimPath]
   }
 }
 

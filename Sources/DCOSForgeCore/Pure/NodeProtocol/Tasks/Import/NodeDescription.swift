@@ -1,19 +1,19 @@
 package import ForgeModel
 import ForgeSupport
 
-extension NodeScript {
-  static var describe: NodeScript {
-    NodeScript(
-      [("claim_file", .text(AuthorizeReport.claimPath))],
-      files: [
-        PackageResources.dcos_sh, PackageResources.active_sh, PackageResources.mesos_sh,
-        PackageResources.describe_sh,
-      ])
-  }
+package struct DescriptionRequest: NodeTask {
+  package typealias Report = NodeDescription
+  package static let name = "describe"
+  package var action: String { "reading the node's DC/OS installation" }
+  package var outputLimit: Int { NodeReport.largeLimit }
+
+  package init() {}
+
+  package var variables: ScriptVariables { ["claim_file": AuthorizeReport.claimPath] }
 }
 
-/// The information that a node has about its cluster, as printed by ``NodeTask/describe``.
-package struct NodeDescription: Hashable, Sendable {
+/// The information that a node has about its cluster.
+package struct NodeDescription: Hashable, TaskReport {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "description"
     package var hostname: String
@@ -51,12 +51,10 @@ package struct NodeDescription: Hashable, Sendable {
   package var address: IPv4Address? { IPv4Address(about.address.trimmed) }
   package var release: String { active.record.release }
 
-  package init(_ result: CommandResult, on node: String) throws(ForgeError) {
-    let action = "reading the node's DC/OS installation"
-    let report = try NodeReport(result, of: action, on: node)
-    let installation: InstallationRecord = try report.record("dcos", of: action, on: node)
-    about = try report.record(Record.kind, of: action, on: node)
-    dcos = try installation.state(on: node)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    let installation: InstallationRecord = try report.record("dcos")
+    about = try report.record(Record.kind)
+    dcos = try installation.state(on: node.description)
     active = ActiveConfiguration(report) ?? ActiveConfiguration()
     restoring = UnfinishedRestore(report)
   }

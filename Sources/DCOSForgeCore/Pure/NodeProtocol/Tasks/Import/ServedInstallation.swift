@@ -1,14 +1,21 @@
 package import ForgeModel
 import ForgeSupport
 
-extension NodeScript {
-  static func inspectServed(_ url: String) -> NodeScript {
-    NodeScript(
-      [("url", .text(url))],
-      files: [
-        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.served_sh,
-        PackageResources.inspect_served_sh,
-      ])
+/// A comparison of the master's configuration with that on an unmanaged bootstrap node.
+package struct ServedInstallationRequest: NodeTask {
+  package static let name = "inspect-served"
+  package var action: String { "inspecting the bootstrap URL" }
+
+  package let url: String
+
+  package init(url: String) { self.url = url }
+
+  package var variables: ScriptVariables { ["url": url] }
+
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError)
+    -> ServedInstallation
+  {
+    try ServedInstallation(records(in: result, on: node), url: url, on: node)
   }
 }
 
@@ -25,15 +32,13 @@ package struct ServedInstallation: Hashable, Sendable {
   package let files: ServedFiles
 
   /// Throws unless the served files would install exactly the configuration that the master runs.
-  package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
-    let action = "inspecting the bootstrap URL"
+  package init(_ report: NodeReport, url: String, on node: NodeName) throws(ForgeError) {
     let name = node.description
     let url = ArtifactSource(url).place
-    let report = try NodeReport(result, of: action, on: name)
-    let script: FetchedInstaller = try report.record(FetchedInstaller.kind, of: action, on: name)
+    let script: FetchedInstaller = try report.record(FetchedInstaller.kind)
     let fetched = HTTPResult(
       status: script.status, http: script.http, url: url, error: script.error)
-    let ids: Configuration = try report.record(Configuration.kind, of: action, on: name)
+    let ids: Configuration = try report.record(Configuration.kind)
     let alternative =
       "or add a bootstrap node and the installer, which \(dcosforge: "recover-installer") "
       + "can rebuild"

@@ -41,16 +41,14 @@ package struct InstallReport: Hashable, Sendable {
 
   /// Throws unless DC/OS's setup finished for the node's role. The error is retryable if the
   /// installation can resume, and final if the node must be reimaged.
-  package init(
-    _ result: CommandResult, for installation: Installation, on node: NodeName
-  ) throws(ForgeError) {
-    let action = "installing DC/OS"
-    let report = try NodeReport(result, of: action, on: node.description)
+  package init(_ report: NodeReport, for installation: Installation, on node: NodeName)
+    throws(ForgeError)
+  {
     for installer in report.records(FetchedInstaller.kind, as: FetchedInstaller.self) {
       try installer.check(installation, on: node)
     }
     try FailedDownload.check(report, on: node)
-    let record: Record = try report.record(Record.kind, of: action, on: node.description)
+    let record: Record = try report.record(Record.kind)
     let role = installation.role.installerArgument ?? ""
     let isDone = record.dcos == "installed" && record.roles == role
     switch record.state {

@@ -15,6 +15,11 @@ package struct AppExecutor: Hashable, Sendable {
   package var tasks: [Task]
   /// When the last task ended, in seconds since 1970, or nil if one has not.
   package var ended: Double?
+}
+
+/// The executors of an agent, also those that have ended.
+package struct ExecutorsReport: QueryReport {
+  package static let query = ClusterQuery.agentState
 
   private struct State: Decodable {
     enum CodingKeys: String, CodingKey { case frameworks, ended = "completed_frameworks" }
@@ -46,24 +51,26 @@ package struct AppExecutor: Hashable, Sendable {
     var statuses: [Status]?
   }
 
-  /// Finds an app's executors in the answer to ``ClusterQuery/agentState``. `app` begins with `/`.
-  package static func all(
-    of app: String, in result: CommandResult, on node: NodeSpec
-  ) throws(ForgeError) -> [AppExecutor] {
-    let action = "querying the Mesos agent"
-    let state = try NodeReport(result, of: action, on: node.name.description)
-      .answer(to: .agent, of: action, on: node)
-      .answer(State.self, from: "the Mesos agent", on: node)
+  private let state: State
+
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
+    state = try report.answer(to: .agent).answer(State.self, from: "the Mesos agent", on: node)
+  }
+
+  /// Returns the executors of an app, whose ID begins with `/`.
+  package func executors(of app: String) -> [AppExecutor] {
     // A task's ID is the app's with `_` for `/`, a dot and a UUID, which newer releases and pods
     // surround with more words (`Task.Id` in Marathon). An app's ID may have dots itself.
     let prefix = app.dropFirst().replacing("/", with: "_") + "."
     let rest = /(?:instance-|marathon-)?([0-9a-f]{8})-[-0-9a-f]{27}(?:\._app)?(\..*)?/
-    func own(_ tasks: [MesosTask]?) -> [Task] {
+    func own(_ tasks: [MesosTask]?) -> [AppExecutor.Task] {
       (tasks ?? []).compactMap { task in
         guard task.id.hasPrefix(prefix),
           let match = task.id.dropFirst(prefix.count).wholeMatch(of: rest)
         else { return nil }
-        return Task(id: task.id, shortID: "\(match.1)\(match.2 ?? "")", state: task.state)
+        return .init(id: task.id, shortID: "\(match.1)\(match.2 ?? "")", state: task.state)
       }
     }
     let executors = (state.frameworks + (state.ended ?? [])).flatMap {

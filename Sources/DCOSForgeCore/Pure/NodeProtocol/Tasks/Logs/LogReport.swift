@@ -2,7 +2,7 @@ package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 
-/// A parser for the output of ``NodeTask/readLogs(_:)``, in chunks that may end anywhere. It skips
+/// A parser for the output of a ``LogRequest``, in chunks that may end anywhere. It skips
 /// truncated lines, and counts those that no size limit explains in ``unreadable``.
 package struct LogReport: Sendable {
   /// The exit status of reading the journal or the container's log.

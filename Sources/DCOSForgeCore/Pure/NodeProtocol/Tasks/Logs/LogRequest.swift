@@ -1,3 +1,5 @@
+package import ForgeModel
+
 /// A request to read a node's systemd journals, one container's log, or both.
 package struct LogRequest: Hashable, Sendable {
   package enum Start: Hashable, Sendable {
@@ -32,5 +34,27 @@ package struct LogRequest: Hashable, Sendable {
     self.container = container
     self.lines = lines
     self.start = start
+  }
+}
+
+extension LogRequest: NodeTask {
+  package typealias Report = (entries: [LogEntry], reading: LogReport)
+  package static let name = "read-logs"
+  package var action: String { "reading the journal" }
+
+  package var outputLimit: Int { 2 * Self.byteLimit + NodeReport.smallLimit }
+
+  package var variables: ScriptVariables {
+    let containerStart = (units.isEmpty ? cursor : nil) ?? start?.dockerLogsArgument
+    return [
+      "units": units, "container": container, "lines": lines, "since": start?.journalctlArgument,
+      "boot": isThisBootOnly, "own": omitsSystemd, "cursor": cursor,
+      "container_since": containerStart, "follow": follows,
+      "seconds": follows ? Self.followSeconds : Self.readSeconds, "limit": Self.byteLimit,
+    ]
+  }
+
+  package func report(of result: CommandResult, on node: NodeName) -> Report {
+    LogReport.entries(in: result.standardOutput, of: node, container: container)
   }
 }

@@ -17,14 +17,12 @@ package struct TaskOutput: Hashable, Sendable {
   /// Whether a limit left fewer lines than were requested.
   package var isTruncated = false
 
-  package static func all(
-    of request: TaskOutputRequest, in result: CommandResult, on node: NodeName
+  static func all(
+    of request: TaskOutputRequest, in report: NodeReport, on node: NodeName
   ) throws(ForgeError) -> [TaskOutput] {
-    let action = "reading the tasks' output"
-    let records: [Record] = try NodeReport(result, of: action, on: node.description)
-      .records(Record.kind)
+    let records: [Record] = report.records(Record.kind)
     guard records.count == request.files.count else {
-      throw ForgeError(.step, "\(action) returned invalid records", on: node.description)
+      throw ForgeError(.step, "\(report.action) returned invalid records", on: node.description)
     }
     let lineLimit = min(request.lines, ReportText.lineLimit / max(1, records.count))
     return zip(request.files, records).map { file, record in

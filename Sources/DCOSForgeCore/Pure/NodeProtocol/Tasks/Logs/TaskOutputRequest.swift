@@ -1,3 +1,5 @@
+package import ForgeModel
+
 /// A request to read the ends of tasks' `stdout` and `stderr` in their sandboxes on one agent.
 package struct TaskOutputRequest: Hashable, Sendable {
   package struct File: Hashable, Sendable {
@@ -22,13 +24,24 @@ package struct TaskOutputRequest: Hashable, Sendable {
     self.lines = lines
     byteLimit = min(room, LogRequest.byteLimit) / max(1, files.count)
   }
+}
 
-  var script: NodeScript {
-    NodeScript(
-      [
-        ("sandboxes", .list(files.map(\.sandbox))), ("tasks", .list(files.map(\.task.id))),
-        ("streams", .list(files.map(\.stream))), ("lines", .text("\(lines)")),
-        ("limit", .text("\(byteLimit)")),
-      ], files: [PackageResources.read_task_output_sh])
+extension TaskOutputRequest: NodeTask {
+  package static let name = "read-task-output"
+  package var action: String { "reading the tasks' output" }
+
+  package var outputLimit: Int { 2 * LogRequest.byteLimit + NodeReport.smallLimit }
+
+  package var variables: ScriptVariables {
+    [
+      "sandboxes": files.map(\.sandbox), "tasks": files.map(\.task.id),
+      "streams": files.map(\.stream), "lines": lines, "limit": byteLimit,
+    ]
+  }
+
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError)
+    -> [TaskOutput]
+  {
+    try TaskOutput.all(of: self, in: records(in: result, on: node), on: node)
   }
 }

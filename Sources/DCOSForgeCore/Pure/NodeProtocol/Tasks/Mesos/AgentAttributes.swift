@@ -67,17 +67,13 @@ package struct AttributeRequest: Hashable, Sendable {
   }
 }
 
-extension NodeScript {
-  static func setAttributes(_ request: AttributeRequest) -> NodeScript {
-    let unit = HealthComponent.mesosAgent.units(for: request.role).first ?? ""
-    return NodeScript(
-      [
-        ("part", .text(request.part.rawValue)), ("unit", .text(unit)),
-        ("text", .text(request.text)), ("zone", .text(request.zone)),
-      ],
-      files: [
-        PackageResources.dcos_sh, PackageResources.mesos_sh, PackageResources.attributes_sh,
-        PackageResources.settings_sh, PackageResources.set_attributes_sh,
-      ])
+extension AttributeRequest: NodeTask {
+  package typealias Report = MaintenanceReport
+  package static let name = "set-attributes"
+  package var action: String { "changing the Mesos attributes" }
+
+  package var variables: ScriptVariables {
+    let unit = HealthComponent.mesosAgent.units(for: role).first
+    return ["part": part.rawValue, "unit": unit, "text": text, "zone": zone]
   }
 }

@@ -1,17 +1,34 @@
 package import ForgeModel
 import ForgeSupport
 
-extension NodeScript {
-  static func listAgents(_ address: IPv4Address, only id: String?) -> NodeScript {
+/// A query of the Mesos leader's agents, or of the one with this ID, through a master.
+package struct AgentsRequest: NodeTask {
+  package static let name = "list-agents"
+  package var action: String { "listing the agents" }
+
+  package let address: IPv4Address
+  package let id: String?
+
+  package init(at address: IPv4Address, only id: String? = nil) {
+    self.address = address
+    self.id = id
+  }
+
+  package var outputLimit: Int { id == nil ? NodeReport.listingLimit : NodeReport.largeLimit }
+
+  package var variables: ScriptVariables {
     // The ID comes from a node and is untrusted, so it goes into the URL only if it has the form of
     // a Mesos agent ID.
-    let id = id ?? ""
-    let isPlain = VMMetadata.isAgentID(id)
-    return NodeScript(
-      [
-        ("address", .text(address.description)), ("query", .text(isPlain ? "?slave_id=\(id)" : "")),
-      ],
-      files: [PackageResources.capture_sh, PackageResources.list_agents_sh])
+    [
+      "address": address,
+      "query": id.flatMap { VMMetadata.isAgentID($0) ? "?slave_id=" + $0 : nil },
+    ]
+  }
+
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError)
+    -> AgentsReport
+  {
+    try AgentsReport(records(in: result, on: node), at: address, on: node)
   }
 }
 
@@ -148,13 +165,10 @@ package struct AgentsReport: Hashable, Sendable {
     self.source = source
   }
 
-  package init(
-    _ result: CommandResult, at address: IPv4Address, on node: NodeName
-  ) throws(ForgeError) {
-    let action = "listing the agents"
-    let report = try NodeReport(result, of: action, on: node.description)
-    let master: HTTPResult = try report.record(Self.master, of: action, on: node.description)
-    let slaves: HTTPResult = try report.record(Self.slaves, of: action, on: node.description)
+  package init(_ report: NodeReport, at address: IPv4Address, on node: NodeName) throws(ForgeError)
+  {
+    let master: HTTPResult = try report.record(Self.master)
+    let slaves: HTTPResult = try report.record(Self.slaves)
     let fault = slaves.leaderProblem(proof: master)
     guard fault == nil,
       let answer = ReportText.decodeLarge(Answer.self, from: Array(slaves.text.utf8))

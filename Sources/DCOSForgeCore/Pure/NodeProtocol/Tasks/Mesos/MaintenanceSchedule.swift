@@ -3,7 +3,9 @@ import ForgeSupport
 
 /// Mesos's maintenance schedule, in which dcosforge has one window of its own. From DC/OS 1.12 on,
 /// Marathon declines the offers of the agents in it, whatever their IDs (`ResourceMatcher.scala`).
-package struct MaintenanceSchedule: Hashable, Sendable {
+package struct MaintenanceSchedule: Hashable, QueryReport {
+  package static let query = ClusterQuery.maintenance
+
   /// The window of dcosforge, which no operator would choose: from 1970 on, without an end.
   private static let unavailability = JSONValue.object([
     "start": .object(["nanoseconds": .integer(1_000_000_000)])
@@ -22,11 +24,11 @@ package struct MaintenanceSchedule: Hashable, Sendable {
     }
   }
 
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "querying Mesos"
-    let answer = try NodeReport(result, of: action, on: node.name.description)
-      .answer(to: .maintenance, of: action, on: node).answer(
-        JSONValue.self, from: "Mesos", on: node)
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
+    let answer = try report.answer(to: .maintenance).answer(
+      JSONValue.self, from: "Mesos", on: node)
     // An update replaces the whole schedule, so a response that is not one must not count as empty.
     guard let schedule = answer["get_maintenance_schedule"]?["schedule"] else {
       throw .queryFailure(from: "Mesos", on: node, "the response has no maintenance schedule")

@@ -1,7 +1,7 @@
 import ForgeDCOS
 package import ForgeModel
 
-/// An operation of ``NodeTask/repairMesos(_:)``. Most print a ``MaintenanceReport``.
+/// An inspection or repair of the state that Mesos stores on a node's disk.
 package enum MesosRepair: Hashable, Sendable {
   /// A read-only check that prints the word `tasks`, `reservations` or both if the agent has any.
   case inspectAgent
@@ -12,10 +12,6 @@ package enum MesosRepair: Hashable, Sendable {
   /// The replacement of a master's empty replica with the copy at ``archivePath``.
   case installLog
   case discardLog
-  /// A read-only listing of the ``SystemVolumes``. `mounts` has the data disks' mount points.
-  case listVolumes(mounts: [String])
-  /// A read-only listing of the persistent volumes that the agent offers, on all of its disks.
-  case listCheckpointedVolumes
   /// A stop of the agent that lasts across reboots, and archives its checkpoint (its ID and
   /// reservations) at ``checkpointPath``.
   case saveAgent(NodeRole)
@@ -32,40 +28,39 @@ package enum MesosRepair: Hashable, Sendable {
   package static let archivePath = "/var/lib/dcosforge/replicated-log.tar.gz"
 }
 
-extension NodeScript {
-  static func repairMesos(_ repair: MesosRepair) -> NodeScript {
+extension MesosRepair: NodeTask {
+  package typealias Report = MaintenanceReport
+  package static let name = "repair-mesos"
+
+  package var action: String {
+    switch self {
+    case .inspectAgent, .resetAgent, .packLog, .installLog, .discardLog: "repairing Mesos"
+    case .saveAgent: "saving the checkpoint"
+    case .restoreAgent: "restoring the checkpoint"
+    case .resumeAgent, .releaseAgent: "starting the Mesos agent"
+    case .holdAgent: "stopping the Mesos agent"
+    }
+  }
+
+  package var variables: ScriptVariables {
     let master = HealthComponent.mesosMaster.units(for: .master)
     let (part, units): (String, [String]) =
-      switch repair {
+      switch self {
       case .inspectAgent: ("inspect_agent", [])
       case .resetAgent(let role): ("reset_agent", HealthComponent.mesosAgent.units(for: role))
       case .packLog: ("pack_log", master)
       case .installLog: ("install_log", master)
       case .discardLog: ("discard_log", [])
-      case .listVolumes: ("list_volumes", [])
-      case .listCheckpointedVolumes: ("list_checkpointed_volumes", [])
       case .saveAgent(let role): ("save_agent", HealthComponent.mesosAgent.units(for: role))
       case .resumeAgent(let role): ("resume_agent", HealthComponent.mesosAgent.units(for: role))
       case .holdAgent(let role): ("hold_agent", HealthComponent.mesosAgent.units(for: role))
       case .releaseAgent(let role): ("release_agent", HealthComponent.mesosAgent.units(for: role))
       case .restoreAgent: ("restore_agent", [])
       }
-    let mounts: [String] =
-      switch repair {
-      case .listVolumes(let mounts), .restoreAgent(let mounts): mounts
-      default: []
-      }
-    let program = repair == .listCheckpointedVolumes ? PackageResources.offer_disks_py : []
-    return NodeScript(
-      [
-        ("part", .text(part)), ("unit", .text(units.first ?? "")),
-        ("archive", .text(MesosRepair.archivePath)),
-        ("checkpoint", .text(MesosRepair.checkpointPath)), ("mounts", .list(mounts)),
-        ("program", .text(String(decoding: program, as: UTF8.self))),
-      ],
-      files: [
-        PackageResources.mesos_sh, PackageResources.checkpoint_sh, PackageResources.stores_sh,
-        PackageResources.repair_mesos_sh,
-      ])
+    let mounts: [String] = if case .restoreAgent(let mounts) = self { mounts } else { [] }
+    return [
+      "part": part, "unit": units.first, "archive": Self.archivePath,
+      "checkpoint": Self.checkpointPath, "mounts": mounts,
+    ]
   }
 }

@@ -3,7 +3,9 @@ import ForgeSupport
 
 /// The quotas, weights and maintenance schedule that operators store in Mesos's registry. See
 /// `docs/operator-http-api.md` of Apache Mesos; `UPDATE_QUOTA` exists since Mesos 1.9.
-package struct MesosSettings: Hashable, Sendable {
+package struct MesosSettings: Hashable, QueryReport {
+  package static let query = ClusterQuery.settings
+
   /// Each role's `QuotaConfig`, which includes limits, or its `QuotaInfo` before Mesos 1.9.
   private var quotas: [String: JSONValue] = [:]
   private var hasQuotaConfigs = false
@@ -28,12 +30,12 @@ package struct MesosSettings: Hashable, Sendable {
     windows = schedule?["windows"]?.items ?? []
   }
 
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "querying Mesos"
-    let report = try NodeReport(result, of: action, on: node.name.description)
+  package init(_ report: NodeReport, from address: IPv4Address, on node: NodeName)
+    throws(ForgeError)
+  {
     var bodies: [[UInt8]] = []
     for request in ClusterQuery.settings.requests {
-      let reading = try report.answer(to: request.kind, of: action, on: node)
+      let reading = try report.answer(to: request.kind)
       _ = try reading.answer(JSONValue.self, from: "Mesos", on: node)
       bodies.append(Array(reading.text.utf8))
     }

@@ -16,7 +16,7 @@ package enum OperatorCall: Hashable, Sendable {
   /// A change of a quota, a weight or the maintenance schedule, built by ``MesosSettings``.
   case update(body: String)
 
-  private static let record = "operator"
+  fileprivate static let record = "operator"
 
   package var agent: String {
     switch self {
@@ -54,12 +54,6 @@ package enum OperatorCall: Hashable, Sendable {
     return (try? encoder.encode(body)).map { String(decoding: $0, as: UTF8.self) } ?? ""
   }
 
-  /// Returns a script that posts the call to a master, which redirects it to the leader.
-  func script(at address: IPv4Address) -> NodeScript {
-    .requests(
-      [(Self.record, "http://\(address):5050/master/api/v1", body)], PackageResources.call_mesos_sh)
-  }
-
   package static func text(_ answer: HTTPResult) -> String {
     NodeReport.line(record, answer) + NodeReport.end
   }
@@ -71,11 +65,8 @@ package enum OperatorCall: Hashable, Sendable {
 
   /// Throws unless the master accepted the call; the error is `refused` if a retry cannot succeed.
   /// Returns false if the agent to be marked gone is not in the registry.
-  @discardableResult
-  package func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) -> Bool {
-    let action = "calling the Mesos master"
-    let report = try NodeReport(result, of: action, on: node.description)
-    let answer: HTTPResult = try report.record(Self.record, of: action, on: node.description)
+  fileprivate func check(_ report: NodeReport, on node: NodeName) throws(ForgeError) -> Bool {
+    let answer: HTTPResult = try report.record(Self.record)
     guard !answer.isGood else { return true }
     if case .markGone = self, answer.text.hasPrefix("Agent '") {
       if answer.http == 404 { return false }
@@ -90,5 +81,30 @@ package enum OperatorCall: Hashable, Sendable {
       observed: answer.observation + " " + ReportText.tail(answer.text, lines: 1),
       next: [isFinal ? .external(.fixNode, "fix what Mesos reports") : .retry()],
       disposition: isFinal ? .final : .retry)
+  }
+}
+
+/// The posting of a call to a master, which redirects it to the leader.
+package struct OperatorCallRequest: NodeTask {
+  package static let name = "call-mesos"
+  package var action: String { "calling the Mesos master" }
+
+  package let call: OperatorCall
+  package let address: IPv4Address
+
+  package init(_ call: OperatorCall, at address: IPv4Address) {
+    self.call = call
+    self.address = address
+  }
+
+  package var variables: ScriptVariables {
+    [
+      "names": [OperatorCall.record], "urls": ["http://\(address):5050/master/api/v1"],
+      "bodies": [call.body],
+    ]
+  }
+
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError) -> Bool {
+    try call.check(records(in: result, on: node), on: node)
   }
 }

@@ -36,7 +36,7 @@ package struct ResidentInstance: Hashable, Sendable {
 /// The instances with persistent volumes that Marathon knows, whether or not they run. DC/OS 1.13.0
 /// to 1.13.7, 2.0.0 and 2.0.1 omit an instance of a pod that waits to be launched again
 /// (`AppInfoBaseData.scala`).
-package struct ResidentsReport: Hashable, Sendable {
+package struct ResidentsReport: Hashable, TaskReport {
   private struct Volume: Decodable { var persistenceId: String }
   private struct Tasks: Decodable {
     struct Entry: Decodable {
@@ -70,13 +70,10 @@ package struct ResidentsReport: Hashable, Sendable {
 
   package var instances: [ResidentInstance]
 
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "querying Marathon"
-    let name = node.name.description
-    let report = try NodeReport(result, of: action, on: name)
-    let tasks = try report.record("tasks", as: HTTPResult.self, of: action, on: name)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    let tasks = try report.record("tasks", as: HTTPResult.self)
       .answer(Tasks.self, from: "Marathon", on: node).tasks
-    let pods = try report.record("pods", as: HTTPResult.self, of: action, on: name)
+    let pods = try report.record("pods", as: HTTPResult.self)
       .answer([Pod].self, from: "Marathon", on: node)
     instances = tasks.map { task in
       ResidentInstance(
@@ -107,13 +104,25 @@ package struct ResidentsReport: Hashable, Sendable {
   }
 }
 
-extension NodeScript {
-  static func releaseInstances(_ instances: [ResidentInstance], at address: IPv4Address) -> Self {
-    NodeScript(
-      [
-        ("url", .text("http://\(address):8080")),
-        ("tasks", .list(instances.filter { !$0.isPod }.map(\.id))),
-        ("pods", .list(instances.filter(\.isPod).map(\.podPath))),
-      ], files: [PackageResources.capture_sh, PackageResources.release_instances_sh])
+/// A request to Marathon to forget these instances and their volumes, and to list the rest.
+package struct ResidentsRequest: NodeTask {
+  package typealias Report = ResidentsReport
+  package static let name = "release-instances"
+  package var action: String { "querying Marathon" }
+  package var outputLimit: Int { NodeReport.largeLimit }
+
+  package let released: [ResidentInstance]
+  package let address: IPv4Address
+
+  package init(releasing released: [ResidentInstance], at address: IPv4Address) {
+    self.released = released
+    self.address = address
+  }
+
+  package var variables: ScriptVariables {
+    [
+      "url": "http://\(address):8080", "tasks": released.filter { !$0.isPod }.map(\.id),
+      "pods": released.filter(\.isPod).map(\.podPath),
+    ]
   }
 }

@@ -71,7 +71,7 @@ package struct ComparedPackage: Sendable {
   }
 
   /// The request for a tar archive, whose limit allows 16 KiB per entry for headers and long names.
-  package var archive: PackageRequest {
-    .archive(id, excluding: excluded, limit: Int(size) + (entryCount + 64) << 14)
+  package var archive: ArchiveRequest {
+    ArchiveRequest(id: id, excluded: excluded, outputLimit: Int(size) + (entryCount + 64) << 14)
   }
 }

@@ -3,7 +3,7 @@ import ForgeSupport
 import FoundationEssentials
 
 /// The version, commit, bootstrap ID and packages of the installer that a node's DC/OS came from.
-package struct DCOSBuild: Hashable, Sendable {
+package struct DCOSBuild: Hashable, TaskReport {
   private struct Record: Codable {
     static let kind = "build"
     var isExchanging: Bool
@@ -26,11 +26,9 @@ package struct DCOSBuild: Hashable, Sendable {
   package let packages: [PackageID]
 
   /// Throws if the node is in the middle of an upgrade.
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "reading the DC/OS build"
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
     let name = node.description
-    let record: Record = try NodeReport(result, of: action, on: name)
-      .record(Record.kind, of: action, on: name)
+    let record: Record = try report.record(Record.kind)
     guard !record.isExchanging else {
       throw .unfinishedUpgrade("/opt/mesosphere/install_progress exists", on: name)
     }

@@ -50,8 +50,7 @@ package struct PackageListing: Sendable {
   /// The entries by their path within the package.
   private(set) var entries: [String: Entry] = [:]
 
-  package init(_ result: CommandResult, of id: PackageID, on node: NodeName) throws(ForgeError) {
-    let report = try NodeReport(result, of: "listing \(id)", on: node.description)
+  package init(_ report: NodeReport, of id: PackageID, on node: NodeName) throws(ForgeError) {
     guard let record = report.records(Record.kind, as: Record.self).last,
       let info = try? ForeignJSON.decode(Info.self, from: record.info)
     else {

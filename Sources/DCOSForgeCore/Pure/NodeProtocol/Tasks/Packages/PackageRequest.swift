@@ -1,3 +1,5 @@
+package import ForgeModel
+
 /// The ID of a DC/OS package, such as `mesos--8f3a…`.
 package struct PackageID: Hashable, Sendable, CustomStringConvertible {
   package let description: String
@@ -24,30 +26,49 @@ package struct PackageID: Hashable, Sendable, CustomStringConvertible {
   package var archivePath: String { "packages/\(name)/\(self).tar.xz" }
 }
 
-package enum PackageRequest: Hashable, Sendable {
-  case build
-  case files(PackageID)
-  /// A tar archive of a package, of at most `limit` bytes.
-  case archive(PackageID, excluding: [String], limit: Int)
+package struct BuildRequest: NodeTask {
+  package typealias Report = DCOSBuild
+  package static let name = "read-packages"
+  package var action: String { "reading the DC/OS build" }
 
-  var script: NodeScript {
-    let (part, id, excludes): (String, PackageID?, [String]) =
-      switch self {
-      case .build: ("build", nil, [])
-      case .files(let id): ("files", id, [])
-      case .archive(let id, let paths, _): ("archive", id, paths)
-      }
-    return NodeScript(
-      [("part", .text(part)), ("id", .text(id?.description ?? "")), ("excludes", .list(excludes))],
-      files: [PackageResources.read_packages_sh])
+  package init() {}
+
+  package var variables: ScriptVariables { ["part": "build"] }
+}
+
+package struct ListingRequest: NodeTask {
+  package static let name = BuildRequest.name
+  package var action: String { "listing \(id)" }
+
+  package let id: PackageID
+
+  package init(of id: PackageID) { self.id = id }
+
+  /// A listing of 64 MiB covers about 200,000 files.
+  package var outputLimit: Int { 64 << 20 }
+  package var variables: ScriptVariables { ["part": "files", "id": id.description] }
+
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError)
+    -> PackageListing
+  {
+    try PackageListing(records(in: result, on: node), of: id, on: node)
+  }
+}
+
+/// The streaming of a package as a tar archive.
+package struct ArchiveRequest: NodeTask {
+  package static let name = BuildRequest.name
+  package var action: String { "reading \(id)" }
+
+  let id: PackageID
+  let excluded: [String]
+  package let outputLimit: Int
+
+  package var variables: ScriptVariables {
+    ["part": "archive", "id": id.description, "excludes": excluded]
   }
 
-  /// The most bytes that the node may send. A listing of 64 MiB covers about 200,000 files.
-  var outputLimit: Int {
-    switch self {
-    case .build: 1 << 20
-    case .files: 64 << 20
-    case .archive(_, _, let limit): limit
-    }
+  package func report(of result: CommandResult, on node: NodeName) throws(ForgeError) {
+    guard result.succeeded else { throw NodeReport.failure(result, of: action, on: "\(node)") }
   }
 }

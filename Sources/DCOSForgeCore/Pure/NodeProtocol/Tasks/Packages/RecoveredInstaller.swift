@@ -52,21 +52,19 @@ package struct RecoveredInstaller: Sendable {
     let environment =
       ["LD_LIBRARY_PATH=/opt/mesosphere/lib", "PATH=/opt/mesosphere/bin:/usr/bin:/bin:/sbin"]
       + core.flatMap { ($0.info.environment ?? [:]).map { "\($0)=\($1)" } }.sorted()
-    let values = NodeScript.assignments([
-      ("commit", .text(build.commit)), ("bootstrap_id", .text(build.bootstrapID)),
-      ("payload", .text(payload.description)),
-      ("packages", .list(build.packages.map(\.description))),
-      ("core", .list(core.map(\.id.description).sorted())), ("environment", .list(environment)),
-    ])
+    let values: ScriptVariables = [
+      "commit": build.commit, "bootstrap_id": build.bootstrapID, "payload": payload,
+      "packages": build.packages.map(\.description), "core": core.map(\.id.description).sorted(),
+      "environment": environment,
+    ]
     return Self.marker + """
       \(build.version)
       # This takes the place of dcos_generate_config.sh, but is not the vendor's file:
       # \(origin.printable).
       # It holds that node's packages, and nothing of its configuration.
 
-      \(values.joined(separator: "\n"))
-
-      \(String(decoding: PackageResources.recovered_installer_sh, as: UTF8.self))#EOF#
+      \(values.text)
+      \(NodeScript.file("recovered-installer.sh"))#EOF#
 
       """
   }

@@ -78,13 +78,10 @@ package struct PreflightReport: Hashable, Sendable {
   private static let installation = "installation"
 
   /// Lists failed checks in ``findings``, instead of throwing them.
-  package init(
-    _ result: CommandResult, for installation: Installation, on node: NodeName
-  ) throws(ForgeError) {
-    let action = "the preflight"
-    let report = try NodeReport(result, of: action, on: node.description)
-    let state: InstallationRecord = try report.record(
-      Self.installation, of: action, on: node.description)
+  package init(_ report: NodeReport, for installation: Installation, on node: NodeName)
+    throws(ForgeError)
+  {
+    let state: InstallationRecord = try report.record(Self.installation)
     let role = installation.role.installerArgument ?? ""
     if state.state == "installed" || state.state == "installing" {
       let isInstallingWithoutRole = state.state == "installing" && state.roles.isEmpty
@@ -99,12 +96,10 @@ package struct PreflightReport: Hashable, Sendable {
         ], isInstalled: isOurs)
       return
     }
-    let installer: FetchedInstaller = try report.record(
-      FetchedInstaller.kind, of: action, on: node.description)
+    let installer: FetchedInstaller = try report.record(FetchedInstaller.kind)
     try installer.check(installation, on: node)
-    let run: RunRecord = try report.record(RunRecord.kind, of: action, on: node.description)
-    let sockets: SocketsRecord = try report.record(
-      SocketsRecord.kind, of: action, on: node.description)
+    let run: RunRecord = try report.record(RunRecord.kind)
+    let sockets: SocketsRecord = try report.record(SocketsRecord.kind)
     var findings = Self.parse(run, for: installation)
     if state.state != "absent" {
       // Replace the installer's finding that DC/OS is already installed, because that finding does

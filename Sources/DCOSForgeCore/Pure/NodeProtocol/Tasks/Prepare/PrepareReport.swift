@@ -1,6 +1,6 @@
 package import ForgeModel
 
-package struct PrepareReport: Hashable, Sendable {
+package struct PrepareReport: Hashable, TaskReport {
   package var items: [PrerequisiteRecord]
 
   package init(items: [PrerequisiteRecord]) {
@@ -8,9 +8,8 @@ package struct PrepareReport: Hashable, Sendable {
   }
 
   /// Parses the script's output. Unmet prerequisites are left to ``failure(on:packages:)``.
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    items = try NodeReport(result, of: "preparing the node", on: node.description)
-      .records(PrerequisiteRecord.kind)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    items = report.records(PrerequisiteRecord.kind)
   }
 
   package static func text(_ items: [PrerequisiteRecord]) -> String {

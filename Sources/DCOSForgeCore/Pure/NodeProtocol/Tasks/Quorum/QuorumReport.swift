@@ -143,7 +143,7 @@ package enum ExhibitorResponse: Hashable, Sendable {
 }
 
 /// One master's view of ZooKeeper and Exhibitor, read in one SSH exchange.
-package struct QuorumReport: Hashable, Sendable {
+package struct QuorumReport: Hashable, TaskReport {
   /// The address of the querying master, or nil if the node has none of the masters' addresses.
   package var observer: IPv4Address?
   package var servers: [IPv4Address: ZooKeeperResponse]
@@ -186,11 +186,8 @@ package struct QuorumReport: Hashable, Sendable {
     self.exhibitor = exhibitor
   }
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "reading the quorum"
-    let report = try NodeReport(result, of: action, on: node.description)
-    let observer: ObserverRecord = try report.record(
-      ObserverRecord.kind, of: action, on: node.description)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    let observer: ObserverRecord = try report.record(ObserverRecord.kind)
     var servers: [IPv4Address: ZooKeeperResponse] = [:]
     for record in report.records(
       ZooKeeperResponse.Record.kind, as: ZooKeeperResponse.Record.self)

@@ -27,12 +27,10 @@ package struct ServeReport: Hashable, Sendable {
   package var changed: Bool { reason != nil }
 
   /// Throws unless `dcos_install.sh` is served.
-  package init(_ result: CommandResult, _ serving: NginxSettings, on node: NodeName)
+  package init(_ report: NodeReport, _ serving: NginxSettings, on node: NodeName)
     throws(ForgeError)
   {
-    let action = "serving DC/OS"
-    let report = try NodeReport(result, of: action, on: node.description)
-    let record: Record = try report.record(Record.kind, of: action, on: node.description)
+    let record: Record = try report.record(Record.kind)
     switch record.state {
     case "unchanged": reason = nil
     case "started": reason = record.detail
@@ -41,7 +39,7 @@ package struct ServeReport: Hashable, Sendable {
     }
     guard let files = ServedFiles(listing: record.digests), files.coversPackages else {
       throw ForgeError(
-        .step, "\(action) returned no checksums", on: node.description,
+        .step, "\(report.action) returned no checksums", on: node.description,
         disposition: .retry)
     }
     self.files = files

@@ -1,8 +1,8 @@
-package import ForgeModel
+import ForgeModel
 
 /// The lines of a VM's `authorized_keys`, with the records of those that dcosforge added.
-package struct KeysReport: Codable, Hashable, Sendable {
-  static let kind = "keys"
+package struct KeysReport: Hashable, SingleRecordReport {
+  package static let kind = "keys"
 
   package var file: [String]
   /// The keys in cloud-init's user data. The first is the cluster's key as of the VM's creation.
@@ -15,21 +15,12 @@ package struct KeysReport: Codable, Hashable, Sendable {
     self.seed = seed
   }
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "updating the authorized keys"
-    let name = node.description
-    self = try NodeReport(result, of: action, on: name).record(Self.kind, of: action, on: name)
-  }
-
   /// Returns what `authorize` adds for a user key: its lines with the options that its sponsor or,
   /// without one, the `identity` has on this node.
   package func lines(forUserKey line: String, identity: String? = nil) -> String {
     AuthorizedKey(line)?.lines(owners: file.compactMap(AuthorizedKey.init), sponsor: identity)?
       .joined(separator: "\n") ?? line
   }
-
-  package var line: String { NodeReport.line(Self.kind, self) }
-  package var text: String { line + NodeReport.end }
 }
 
 package struct KeyEdit: Hashable, Sendable {
@@ -49,16 +40,27 @@ package struct KeyEdit: Hashable, Sendable {
   package init(own: String) { self.own = own }
 }
 
-extension NodeScript {
-  static func setKeys(_ account: String, _ edit: KeyEdit?) -> NodeScript {
-    func text(_ lines: [String]) -> Value { .text(lines.map { $0 + "\n" }.joined()) }
+/// A listing of the account's `authorized_keys`, after the edit if there is one.
+package struct KeysRequest: NodeTask {
+  package typealias Report = KeysReport
+  package static let name = "set-keys"
+  package var action: String { "updating the authorized keys" }
+
+  package let account: String
+  package let edit: KeyEdit?
+
+  package init(account: String, _ edit: KeyEdit? = nil) {
+    self.account = account
+    self.edit = edit
+  }
+
+  package var variables: ScriptVariables {
+    func text(_ lines: [String]) -> String { lines.map { $0 + "\n" }.joined() }
     let edit = edit ?? KeyEdit(own: "")
-    return NodeScript(
-      [
-        ("account", .text(account)), ("own", .text(edit.own)), ("own_lines", text(edit.ownLines)),
-        ("remove", .list(edit.remove)), ("append", text(edit.append)),
-        ("ending", .list(edit.ending)), ("during", text(edit.during)), ("after", text(edit.after)),
-      ],
-      files: [PackageResources.settings_sh, PackageResources.keys_sh, PackageResources.set_keys_sh])
+    return [
+      "account": account, "own": edit.own, "own_lines": text(edit.ownLines), "remove": edit.remove,
+      "append": text(edit.append), "ending": edit.ending, "during": text(edit.during),
+      "after": text(edit.after),
+    ]
   }
 }

@@ -1,18 +1,24 @@
 package import ForgeModel
 
-extension NodeScript {
-  static func stagePackages(_ url: String, _ files: ServedFiles) -> NodeScript {
-    NodeScript(
-      [("url", .text(url)), ("digests", .text(files.listing))],
-      files: [
-        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.served_sh,
-        PackageResources.stage_sh, PackageResources.stage_packages_sh,
-      ])
+/// The unpacking of all but the configuration packages next to `/opt/mesosphere`, in advance.
+package struct StageRequest: NodeTask {
+  package typealias Report = StageReport
+  package static let name = "stage-packages"
+  package var action: String { "staging packages" }
+
+  package let url: String
+  package let files: ServedFiles
+
+  package init(url: String, _ files: ServedFiles) {
+    self.url = url
+    self.files = files
   }
+
+  package var variables: ScriptVariables { ["url": url, "digests": files.listing] }
 }
 
 /// The result of unpacking the DC/OS packages on a node ahead of its installation.
-package struct StageReport: Codable, Hashable, Sendable {
+package struct StageReport: Hashable, SingleRecordReport {
   package enum State: String, Codable, Sendable {
     case staged, present
     /// The state when unpacking in advance does not suit the node or installer.
@@ -21,7 +27,7 @@ package struct StageReport: Codable, Hashable, Sendable {
     case failed
   }
 
-  private static let kind = "stage"
+  package static let kind = "stage"
 
   package var state: State
   /// One line with the number of unpacked packages, or the reason why there are none.
@@ -32,12 +38,8 @@ package struct StageReport: Codable, Hashable, Sendable {
     self.detail = detail.split(whereSeparator: \.isNewline).joined(separator: ": ")
   }
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "staging packages"
-    let record: Self = try NodeReport(result, of: action, on: node.description)
-      .record(Self.kind, of: action, on: node.description)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    let record: Self = try report.record(Self.kind)
     self.init(record.state, detail: ReportText.tail(record.detail, lines: 2))
   }
-
-  package var text: String { NodeReport.line(Self.kind, self) + NodeReport.end }
 }

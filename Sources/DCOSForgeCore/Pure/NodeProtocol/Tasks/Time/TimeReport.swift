@@ -1,26 +1,27 @@
 package import ForgeModel
 
-extension NodeScript {
-  static func configureTime(_ settings: TimeSettings) -> NodeScript {
-    NodeScript(
-      settings.variables,
-      files: [
-        PackageResources.survey_sh, PackageResources.time_sh, PackageResources.configure_time_sh,
-      ])
-  }
+package struct TimeRequest: NodeTask {
+  package typealias Report = TimeReport
+  package static let name = "configure-time"
+  package var action: String { "configuring the clock" }
+
+  package let settings: TimeSettings
+
+  package init(_ settings: TimeSettings) { self.settings = settings }
+
+  package var variables: ScriptVariables { settings.variables }
 }
 
 extension TimeSettings {
-  var variables: [(name: String, value: NodeScript.Value)] {
+  var variables: ScriptVariables {
     [
-      ("time_servers", .list(servers)),
-      ("time_serves_to", .text(clientNetwork?.description ?? "")),
-      ("time_mask", .text(clientNetwork?.mask.description ?? "")),
+      "time_servers": servers, "time_serves_to": clientNetwork?.description,
+      "time_mask": clientNetwork?.mask.description,
     ]
   }
 }
 
-package struct TimeReport: Hashable, Sendable {
+package struct TimeReport: Hashable, TaskReport {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "time"
 
@@ -40,11 +41,8 @@ package struct TimeReport: Hashable, Sendable {
 
   package var changed: Bool
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "configuring the clock"
-    let name = node.description
-    let record: Record = try NodeReport(result, of: action, on: name)
-      .record(Record.kind, of: action, on: name)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
+    let record: Record = try report.record(Record.kind)
     changed = record.state == .fixed
   }
 

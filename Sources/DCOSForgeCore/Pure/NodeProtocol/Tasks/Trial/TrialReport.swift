@@ -2,7 +2,7 @@ package import ForgeModel
 import ForgeSupport
 
 /// A master's response to a request that launches, lists or deletes the trial's Marathon apps.
-package struct TrialReport: Sendable {
+package struct TrialReport: TaskReport {
   package struct App: Decodable, Sendable {
     package var id: String
     package var tasks: [Status]?
@@ -39,8 +39,7 @@ package struct TrialReport: Sendable {
   /// Whether Marathon is still killing this run's trial tasks.
   package private(set) var isDeploying = false
 
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let report = try NodeReport(result, of: "running the trial task", on: node.description)
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
     isDeploying = !report.records("deploying", as: Note.self).isEmpty
     if let refusal = report.records("refusal", as: Note.self).last {
       reason = ReportText.oneLine(refusal.reason).printable

@@ -62,29 +62,6 @@ package struct TrialRequest: Hashable, Sendable {
     Origin.allCases.contains { "/\(id)".hasPrefix("\(Self.prefix)\($0.rawValue)-") }
   }
 
-  var script: NodeScript {
-    var name = "check"
-    var items: [String] = []
-    var checksApps = false
-    switch part {
-    case .check: break
-    case .launch(let apps, let hasVolumes):
-      name = "launch"
-      checksApps = hasVolumes
-      items = apps.map { definition($0.key, on: $0.value) }.sorted()
-    case .delete(let ids):
-      name = "delete"
-      items = ids
-    }
-    return NodeScript(
-      [
-        ("part", .text(name)), ("url", .text("http://\(master):8080")), ("run", .text(run)),
-        ("items", .list(items)), ("has_volumes", .text(checksApps ? "1" : "0")),
-        ("silence", .text("\(Self.inactivityTimeout.components.seconds)")),
-        ("archive", .text(RestoreRequest.archivePath)),
-      ], files: [PackageResources.capture_sh, PackageResources.trial_sh])
-  }
-
   /// Returns an app that fits any kind of agent. Marathon keeps agents with GPUs from apps without
   /// that label, and other regions from apps without a constraint on `@region`
   /// (`ResourceMatcher.scala`). Every agent meets this one, even without a region.
@@ -93,5 +70,27 @@ package struct TrialRequest: Hashable, Sendable {
       id: id, constraints: [["hostname", "CLUSTER", hostname], ["@region", "UNLIKE", "^$"]],
       labels: [Self.label: run, "GPU_SCHEDULING_BEHAVIOR": "unrestricted"])
     return (try? app.lineJSON()) ?? ""
+  }
+}
+
+extension TrialRequest: NodeTask {
+  package typealias Report = TrialReport
+  package static let name = "trial"
+  package var action: String { "running the trial task" }
+  package var outputLimit: Int { NodeReport.largeLimit }
+
+  package var variables: ScriptVariables {
+    let (name, items, checksApps): (String, [String], Bool) =
+      switch part {
+      case .check: ("check", [], false)
+      case .launch(let apps, let hasVolumes):
+        ("launch", apps.map { definition($0.key, on: $0.value) }.sorted(), hasVolumes)
+      case .delete(let ids): ("delete", ids, false)
+      }
+    return [
+      "part": name, "url": "http://\(master):8080", "run": run, "items": items,
+      "has_volumes": checksApps, "silence": Self.inactivityTimeout.components.seconds,
+      "archive": RestoreRequest.archivePath,
+    ]
   }
 }

@@ -1,4 +1,3 @@
-import ForgeModel
 import ForgeSupport
 
 extension AgentsReport.Answer.Slave {

@@ -7,9 +7,8 @@ package enum RelayScript {
   package static let greeting = UInt8(ascii: "+")
   package static let refusedStatus: Int32 = 7
 
-  package static func task(to address: IPv4Address, port: Int) -> NodeTask {
-    let text = String(
-      decoding: PackageResources.sockets_sh + PackageResources.relay_sh, as: UTF8.self)
+  package static func task(to address: IPv4Address, port: Int) -> ShellRequest {
+    let text = NodeScript.file("sockets.sh") + NodeScript.file("relay.sh")
     return .shell("bash --norc -c \(text.shellQuoted) relay \(address) \(port)")
   }
 }

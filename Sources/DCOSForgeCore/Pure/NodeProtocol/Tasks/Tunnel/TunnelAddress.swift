@@ -1,6 +1,5 @@
 package import ForgeDCOS
 import ForgeModel
-import ForgeSupport
 
 /// Where a tunnel listens on the workstation, and which requests belong there.
 package struct TunnelAddress: Hashable, Sendable {

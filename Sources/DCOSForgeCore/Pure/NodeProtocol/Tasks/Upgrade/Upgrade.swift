@@ -63,37 +63,37 @@ package struct UpgradeScript: Codable, Hashable, Sendable {
   }
 }
 
-extension NodeScript {
-  static func fetchPackages(_ upgrade: Upgrade) -> NodeScript {
-    let failing = upgrade.scripts.map(\.target).first {
-      DCOSVersion($0)?.failsWithNetworkManager == true
-    }
-    return NodeScript(
-      upgrade.variables + [("fails_with_network_manager", .text(failing ?? ""))],
-      files: files(PackageResources.fetch_packages_sh))
-  }
+/// A detached switch to the new packages, which restarts all DC/OS units. It can be resumed.
+extension Upgrade: NodeTask {
+  package typealias Report = UpgradeReport
+  package static let name = "upgrade"
+  package var action: String { "upgrading DC/OS" }
+  package var outputLimit: Int { NodeReport.largeLimit }
 
-  static func upgrade(_ upgrade: Upgrade) -> NodeScript {
-    NodeScript(
-      upgrade.variables, files: files(PackageResources.own_files_sh, PackageResources.upgrade_sh))
-  }
-
-  private static func files(_ task: [UInt8]...) -> [[UInt8]] {
+  package var variables: ScriptVariables {
     [
-      PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
-      PackageResources.served_sh, PackageResources.exchange_sh,
-    ] + task
+      "url": bootstrapURL, "inputs": inputs, "change": Self.note(for: inputs),
+      "part": part.rawValue, "tasks": tasks, "digests": files?.listing,
+      "releases": scripts.map(\.release), "paths": scripts.map(\.path), "sums": scripts.map(\.sum),
+    ]
   }
 }
 
-extension Upgrade {
-  fileprivate var variables: [(name: String, value: NodeScript.Value)] {
-    [
-      ("url", .text(bootstrapURL)), ("inputs", .text(inputs)),
-      ("change", .text(Self.note(for: inputs))), ("part", .text(part.rawValue)),
-      ("tasks", .text(tasks)), ("digests", .text(files?.listing ?? "")),
-      ("releases", .list(scripts.map(\.release))), ("paths", .list(scripts.map(\.path))),
-      ("sums", .list(scripts.map(\.sum))),
-    ]
+/// A download of the packages for an upgrade, which does not affect the running services.
+package struct FetchPackagesRequest: NodeTask {
+  package typealias Report = UpgradeReport
+  package static let name = "fetch-packages"
+  package var action: String { "fetching the packages" }
+  package var outputLimit: Int { NodeReport.largeLimit }
+
+  package let upgrade: Upgrade
+
+  package init(for upgrade: Upgrade) { self.upgrade = upgrade }
+
+  package var variables: ScriptVariables {
+    let failing = upgrade.scripts.map(\.target).first {
+      DCOSVersion($0)?.failsWithNetworkManager == true
+    }
+    return upgrade.variables + ["fails_with_network_manager": failing]
   }
 }

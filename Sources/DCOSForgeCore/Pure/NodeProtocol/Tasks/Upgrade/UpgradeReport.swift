@@ -2,7 +2,7 @@ package import ForgeModel
 import ForgeSupport
 
 /// The result of fetching or switching the packages of a DC/OS upgrade on a node.
-package struct UpgradeReport: Hashable, Sendable {
+package struct UpgradeReport: Hashable, TaskReport {
   package var changed: Bool
   package var summary: String
   /// The DC/OS version that is active afterward.
@@ -37,15 +37,13 @@ package struct UpgradeReport: Hashable, Sendable {
   }
 
   /// Throws unless the packages were fetched or activated.
-  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    let action = "upgrading DC/OS"
+  package init(_ report: NodeReport, on node: NodeName) throws(ForgeError) {
     let name = node.description
-    let report = try NodeReport(result, of: action, on: name)
     for came in report.records(FetchedInstaller.kind, as: FetchedInstaller.self) {
       throw Self.notFetched(came, on: name)
     }
     try FailedDownload.check(report, on: node)
-    let record: Record = try report.record(Record.kind, of: action, on: name)
+    let record: Record = try report.record(Record.kind)
     release = record.release
     noted = record.noted ?? ""
     let setAside = ReportText.lines(record.setAside ?? "").map { String($0).escaped }

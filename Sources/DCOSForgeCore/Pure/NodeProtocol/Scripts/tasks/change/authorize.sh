@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
+# uses: dcos
 # Authorizes a public key. Parameters: key (its lines of authorized_keys), blob (the key in Base64),
 # account, and for an existing machine claim (the cluster and node that it becomes), which is saved
 # in claim_file.

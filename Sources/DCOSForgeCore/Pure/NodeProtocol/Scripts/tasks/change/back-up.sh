@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture dcos mesos
 # Archives the node's DC/OS settings; no service stops or pauses. Parameters: cluster, address (of a
 # master, else empty), with_data (1 to add ZooKeeper, the IAM database and etcd), the array peers
 # (the other masters), is_partial (1 to continue without a database that fails), is_offline (1 if

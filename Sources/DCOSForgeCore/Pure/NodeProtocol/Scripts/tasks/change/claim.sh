@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: dcos active
 # Marks a node of an imported cluster as managed. Parameters: claim (the cluster and node that it
 # is), claim_file, inputs (what its DC/OS was installed from; empty to record nothing), id (of that
 # configuration), and old_claim and old_inputs, which may be replaced. `attributes` has one entry on

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# uses: survey time
 # Configures the node's time servers. Restarts the time service only if something changed.
 #
 # Parameters: see time.sh.

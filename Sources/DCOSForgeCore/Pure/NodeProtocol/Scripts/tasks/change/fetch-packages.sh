@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture dcos detached served exchange
 # Downloads an upgrade's packages while the old ones run. Parameters: those of exchange.sh, and
 # fails_with_network_manager (the new release if it fails with NetworkManager, else empty).
 

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
+# uses: capture dcos detached
 # Runs dcos_generate_config.sh. Parameters: folder, installer (its file name there), sha256, inputs
 # (one line per input), releases (of the nodes to upgrade; none for a new cluster), proof (empty, or
 # a configuration ID, the directory that must reproduce it, and a subdirectory to create).

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
+# uses: capture dcos detached installer served stage
 # Installs DC/OS on this node, or resumes doing so. Parameters: role, url, installer (the SHA-256 of
 # dcos_install.sh), digests (see served.sh), inputs (what DC/OS was generated from, to record),
 # attributes, region, zone, stages (1 to use the staged packages).

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture
 # Asks Marathon to kill a task, or a pod's instance. Parameters: url.
 
 make_work_folder

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# uses: dcos docker survey packages site checks proxy fixes yum docker-lock
 # Checks, fixes and rechecks each prerequisite. Prints one JSON line per item.
 # shellcheck disable=SC2154
 

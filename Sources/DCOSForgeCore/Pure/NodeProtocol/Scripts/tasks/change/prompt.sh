@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
+# uses: sockets background kernel-clock exhibitor startup
 # Watches DC/OS start, and ends once it has sent the prompts that are due, or after `limit` seconds.
 # Parameters: limit, and the arrays masters and prompts (each "ACTION UNIT CONDITION...").
 

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture
 # Makes Marathon forget instances and their persistent volumes, then lists its tasks and pods.
 # Parameters: url (Marathon's), and the arrays tasks (IDs) and pods (paths of instances).
 

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
+# uses: mesos checkpoint stores
 # Repairs what Mesos keeps on this node's disk. Parameters: part (runs the function part_PART), unit
 # (of the Mesos master or agent), archive (the path of a copy of the replicated logs), program (the
 # part's Python program).

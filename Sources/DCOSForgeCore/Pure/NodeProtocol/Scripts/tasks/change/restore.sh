@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
+# uses: dcos mesos stores
 # One part of restoring a backup on a node; each may be repeated. Parameters: part, archive (its
 # path here), size and unpacked (KiB), address, the array masters, with_zookeeper, with_etcd and
 # with_users (1 to restore it), epoch, force, program (the part's Python program), and rebuilds (1

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
+# uses: capture dcos detached once fixes docker-lock
 # Runs a command of the operator. Parameters: line, docker_packages, and those of once.sh.
 
 # shellcheck disable=SC2034 # read by once.sh

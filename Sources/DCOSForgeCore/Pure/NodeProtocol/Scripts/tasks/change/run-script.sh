@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
+# uses: capture dcos detached proxy packages site fixes yum once
 # Runs a script of the operator, unless it has succeeded on this node. Parameters: script (its
 # text), is_imported (1 or 0), and the values of once.sh, packages.sh and site.sh.
 

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
+# uses: dcos
 # Removes the machine's identity from its disk, so that each copy-on-write disk over it boots as a
 # new machine, then powers off.
 

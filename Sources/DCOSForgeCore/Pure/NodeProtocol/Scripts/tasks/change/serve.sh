@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture dcos served serving
 # Serves genconf/serve with nginx. Parameters: folder (which contains genconf), image (nginx's),
 # archive (a file with that image, or empty to pull it), published (ADDRESS:PORT).
 

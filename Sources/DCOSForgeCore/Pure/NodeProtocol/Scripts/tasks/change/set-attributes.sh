@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
+# uses: dcos mesos attributes settings
 # Changes the attributes of a Mesos agent. Parameters: part (runs the function part_PART), unit (the
 # agent's), text (the new MESOS_ATTRIBUTES), zone (the new fault domain zone, or empty).
 

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: dcos fixes filter clients load-filter
 # Loads the packet filter, and has each boot load it before the network is up. Parameters: those of
 # clients.sh and load-filter.sh, address, access (the line that filter_access prints), and
 # is_recorded (0 to leave an open node that is in use open, and any other its saved filter).

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
+# uses: settings
 # Replaces sshd's private host key, the file $key, by the file $upload, whose public line is $public.
 # Open connections continue.
 

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
+# uses: settings keys
 # Edits the authorized_keys of $account, and prints them. Parameters: own (the cluster's key in
 # Base64; empty to only print), own_lines (to replace its lines), remove (other keys), append
 # (lines), ending (the fingerprints of the keys whose sessions end), during and after (the lines to

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154
+# uses: settings
 # Puts $servers into the network configuration, from which each boot writes resolv.conf (ifup-post
 # of initscripts, or NetworkManager), and into resolv.conf itself.
 

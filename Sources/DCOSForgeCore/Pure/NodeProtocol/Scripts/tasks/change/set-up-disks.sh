@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: dcos
 # Formats, mounts and grows the disks of a VM. Parameters: the parallel arrays serials, mounts and
 # types, kept (the mount points whose disks have been in use), replaces (1 if the others may be
 # blank although they were set up before), agent_unit (empty except on agents), updates_agent (0

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture dcos served stage
 # Stages DC/OS's packages: downloads and unpacks them ahead of the installation (see stage.sh).
 # Parameters: those of served.sh.
 

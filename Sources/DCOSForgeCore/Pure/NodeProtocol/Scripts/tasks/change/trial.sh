@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
+# uses: capture
 # One round of a trial on a master. Parameters: part (check, launch or delete), url (Marathon's),
 # run (the run's ID), items (the apps to create, or the IDs to delete), has_volumes (1 if an agent
 # has a persistent volume), silence (the seconds without a request after which the master deletes

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC1091,SC2034,SC2154,SC2317
+# uses: capture dcos detached served exchange own-files
 # Swaps this node's DC/OS packages, or finishes an interrupted swap. Parameters: those of
 # exchange.sh, change (a name for the change), tasks (those on an agent), and part: begin (only
 # marks the node as unfinished and saves its tasks), exchange, reported (the user has been shown

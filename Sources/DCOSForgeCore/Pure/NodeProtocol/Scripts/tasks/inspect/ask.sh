@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# uses: capture requests
 # Queries the cluster's APIs through this master. Parameters: see requests.sh.
 
 make_work_folder

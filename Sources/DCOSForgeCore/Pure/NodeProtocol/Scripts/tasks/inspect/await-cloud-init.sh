@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# uses: capture survey
 # Waits until cloud-init has ended in this boot. Polls the files it leaves, because each `cloud-init
 # status` starts a Python.
 #

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# uses: kernel-clock
 # Prints the state of the clock.
 
 read_clock

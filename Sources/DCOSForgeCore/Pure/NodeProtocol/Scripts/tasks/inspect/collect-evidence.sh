@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2016
+# uses: sockets
 # Collects everything on this node that may explain a fault; changes nothing, needs no temporary
 # file. Parameters: role, address, the arrays units and journal_units, container (may be empty),
 # seconds (for everything), limit (the bytes to keep of each command's output).

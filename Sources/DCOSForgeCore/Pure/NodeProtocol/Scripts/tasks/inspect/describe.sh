@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: dcos active mesos
 # Prints what a node knows about its cluster. Changes nothing. Parameters: claim_file.
 
 look_at_dcos

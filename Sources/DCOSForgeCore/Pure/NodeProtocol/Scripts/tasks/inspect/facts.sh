@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# uses: dcos active docker survey attributes settings packages site checks kernel-clock time serving
+# uses: filter clients docker-lock keys
 # Prints facts about the node. Changes nothing, and starts few processes.
 #
 # Parameters: those of checks.sh, clients.sh and time.sh, serving_folder (only on the bootstrap

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture
 # Downloads the first files that a DC/OS installation needs. Parameters: url.
 
 make_work_folder

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture dcos served
 # Inspects the files served by a bootstrap node that dcosforge does not manage. Parameters: url.
 
 make_work_folder

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture
 # Asks the leading Mesos master for its agents, via this master. Parameters: address, query.
 
 make_work_folder

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture dcos installer
 # Runs DC/OS's own preflight and checks what it misses. Parameters: role, url, installer,
 # fails_with_network_manager (1 or 0).
 

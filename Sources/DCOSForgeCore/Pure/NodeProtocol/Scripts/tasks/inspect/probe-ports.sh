@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture background sockets
 # Prints the TCP ports that accept a connection. Parameters: targets, each as ADDRESS/PORT.
 
 make_work_folder

@@ -1,4 +1,6 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture background dcos active docker mesos kernel-clock sockets paths units disks filter
+# uses: keys
 # Reads the health of this node and its DC/OS components. Parameters: address, member (1 for masters
 # and agents), zookeeper (1 to ask it), neighbours (1 to print them), limit (seconds for
 # everything), runs_checks (1 to run DC/OS's own checks in any case), pings_peers (1 to do so), and

@@ -1,4 +1,5 @@
 # shellcheck shell=bash disable=SC2154
+# uses: capture sockets background exhibitor
 # Reads ZooKeeper on every master and Exhibitor on this one. Parameters: masters (an array).
 
 # shellcheck disable=SC2034 # read by background.sh

@@ -1,0 +1,29 @@
+import ForgeModel
+
+extension StepCatalog {
+  static let health = [
+    StepRow(
+      .health, .once, "every component is healthy",
+      commands: [.up, .wipe, .repair, .start, .restart, .drain, .restore], retry: .never,
+      typicalDuration: .seconds(15), limit: \.health, changes: false,
+      requires: [
+        .everything(but: [.layerBuilder, .preparedLayer, .trial, .eraseDisks, .finishPatch])
+      ]),
+    StepRow(
+      .trial, .once, "a task runs on each new agent", commands: [.up, .wipe], retry: .hypervisor,
+      typicalDuration: .seconds(15), limit: { (LimitSpec.trialLimit + $0.health) * 2 },
+      changes: false,
+      requires: [
+        .everything(but: [.layerBuilder, .preparedLayer, .health, .eraseDisks, .finishPatch])
+      ]),
+    StepRow(
+      .eraseDisks, .once, "the old disks of the nodes that this run has wiped are erased",
+      commands: [.wipe], retry: .hypervisor, typicalDuration: .seconds(1),
+      limit: { $0.boot + $0.transfer }, losses: [.erase],
+      requires: [.everything(but: [.layerBuilder, .preparedLayer, .finishPatch])]),
+    StepRow(
+      .finishPatch, .once, "no node records an unfinished `restart --run`", commands: [.restart],
+      retry: .hypervisor, typicalDuration: .seconds(1), limit: \.boot,
+      requires: [.all(.restart, of: .nodes), .step(.health)]),
+  ]
+}
