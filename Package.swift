@@ -257,7 +257,8 @@ let testSupport = [
   support("Basics", uses: []),
   support("Samples", uses: ["ForgeGenconf", "ForgeHealth"]),
   support(
-    "Hosts", uses: ["ForgeFiles", "ForgeTestBasics", "ForgeTestSamples", subprocess, systemPackage]),
+    "Hosts", uses: ["ForgeFiles", "ForgeTestBasics", "ForgeTestSamples", subprocess, systemPackage]
+  ),
   support("Plans", uses: ["ForgePlanning", "ForgeTestSamples"]),
   support("Hypervisors", uses: ["ForgeLibvirt", "ForgeWorld", "ForgeTestSamples"]),
   support("Simulated", uses: ["ForgeReporting", "ForgeTestBasics", "ForgeTestPlans"]),

@@ -14,8 +14,8 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
       name and address, and no DC/OS. The next up reinstalls DC/OS; --rejoin does so right away. \
       Agents are drained first. Unless you wipe all nodes, name one master at a time; it is wiped \
       only while the others keep the quorum. If the node has no prepared layer, wipe builds one, \
-      which speeds up later VMs. No layer is used if the cluster file has a script that runs before \
-      the prerequisites.
+      which speeds up later VMs. No layer is used if the cluster file has a script that runs \
+      before the prerequisites.
 
       A wipe commits to a node only when it powers that node's VM off, and to all its masters with \
       the first. If it is stopped earlier, the node stays as it is, and a drained agent returns to \

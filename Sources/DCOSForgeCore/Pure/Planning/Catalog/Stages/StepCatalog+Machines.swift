@@ -13,7 +13,8 @@ extension StepCatalog {
     StepRow(
       .adopt, .each(.nodes),
       "the state directory has a node's host key and generation, and the node has the user key",
-      commands: [.adopt], retry: .node, typicalDuration: .seconds(1), limit: { _ in .seconds(480) }),
+      commands: [.adopt], retry: .node, typicalDuration: .seconds(1),
+      limit: { _ in .seconds(480) }),
     StepRow(
       .network, .eachHypervisor, "the libvirt network runs, with its fixed hosts",
       commands: [.up, .wipe, .repair, .start, .restart, .drain, .snapshot], retry: .hypervisor,
