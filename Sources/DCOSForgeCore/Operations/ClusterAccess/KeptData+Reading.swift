@@ -8,7 +8,7 @@ extension KeptData {
   /// `silent` nodes. Scanning the pools is slow, so it happens only if libvirt's last listing has
   /// an unattached disk or a VM's metadata shows a wipe.
   package static func read(
-    _ spec: ClusterSpec, keys: ClusterKeys, vms: [(record: DomainRecord, metadata: VMMetadata)],
+    _ spec: ClusterSpec, keys: ClusterKeys, vms: [VM],
     context: ForgeContext, connections: NodeConnections? = nil, silent: Set<NodeName> = []
   ) async -> KeptData {
     let identity = ClusterIdentity(spec)

@@ -156,16 +156,16 @@ extension StartupPrompt.Situation {
     func nodes(in kinds: StepKind...) -> Set<NodeName> {
       Set(plan.steps.filter { kinds.contains($0.id.kind) }.compactMap(\.id.node))
     }
-    let off = blueprint.identity.owned(among: domains).filter {
-      !$0.record.state.hasLiveMemoryState
-    }
+    let vms = blueprint.identity.owned(among: domains)
+    let off = vms.filter { !$0.record.state.hasLiveMemoryState }
     let started = nodes(in: .installAgent, .stop).union(off.map(\.metadata.node))
     let masters = blueprint.wanted.spec.nodes(.master).count
+    // An agent that has left the cluster file may still run apps.
+    let agents =
+      blueprint.wanted.spec.nodes.filter(\.role.isAgent).map(\.name)
+      + vms.filter(\.metadata.role.isAgent).map(\.metadata.node)
     self.init(
-      masters: masters,
-      isNewEnsemble: nodes(in: .installMaster).count == masters,
-      startsAllAgents: blueprint.wanted.spec.nodes.allSatisfy {
-        !$0.role.isAgent || started.contains($0.name)
-      })
+      masters: masters, isNewEnsemble: nodes(in: .installMaster).count == masters,
+      startsAllAgents: started.isSuperset(of: agents))
   }
 }

@@ -30,25 +30,12 @@ package struct GenconfFinding: Hashable, Codable, Sendable {
   /// The stable name of the rule, such as `unknown-parameter`.
   package var id: String
   /// The severity, which is `error` if DC/OS rejects the configuration or nodes will surely break.
-  package var severity: Finding.Severity
+  package var severity = Finding.Severity.error
   /// The parameter, or an empty string for the file as a whole.
-  package var parameter: String
+  package var parameter = ""
   package var position: SourcePosition?
   package var message: String
   /// The way to fix the problem, which is empty if the message implies it.
-  package var fix: String
+  package var fix = ""
   package var source: Source
-
-  package init(
-    id: String, severity: Finding.Severity = .error, parameter: String = "",
-    position: SourcePosition? = nil, message: String, fix: String = "", source: Source
-  ) {
-    self.id = id
-    self.severity = severity
-    self.parameter = parameter
-    self.position = position
-    self.message = message
-    self.fix = fix
-    self.source = source
-  }
 }

@@ -98,7 +98,7 @@ extension ClusterIdentity {
   }
 
   /// Returns the volume names of an existing VM, in the naming format that it was created with.
-  package func volumes(of vm: (record: DomainRecord, metadata: VMMetadata)) -> MachineVolumes {
+  package func volumes(of vm: VM) -> MachineVolumes {
     let plain = volumes(of: vm.metadata.node, generation: vm.metadata.generation, format: .plain)
     let chain = vm.record.systemDisk?.chain.map(\.fileName) ?? []
     if chain.contains(plain.disk) { return plain }

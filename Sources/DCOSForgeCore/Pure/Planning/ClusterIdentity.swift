@@ -69,9 +69,7 @@ package final class ClusterIdentity: Sendable {
   }
 
   /// Returns the domains that have the cluster's metadata and the UUID derived from it.
-  package func owned(among domains: [DomainRecord]) -> [(
-    record: DomainRecord, metadata: VMMetadata
-  )] {
+  package func owned(among domains: [DomainRecord]) -> [VM] {
     domains.compactMap { record in
       guard let metadata = record.metadata, metadata.cluster == spec.name,
         record.uuid == domainUUID(metadata.node, generation: metadata.generation)
@@ -82,17 +80,13 @@ package final class ClusterIdentity: Sendable {
 
   /// Returns a node's domain, even if the node has since been wiped or has left the cluster file.
   /// If a migration left a second definition behind, the running one is preferred.
-  package func domain(
-    of node: NodeName, among domains: [DomainRecord]
-  ) -> (record: DomainRecord, metadata: VMMetadata)? {
+  package func domain(of node: NodeName, among domains: [DomainRecord]) -> VM? {
     let own = owned(among: domains.filter { $0.metadata?.node == node })
     return own.first(where: \.record.state.hasLiveMemoryState) ?? own.first
   }
 
   /// Returns the cluster's domains whose nodes were removed from the cluster file.
-  package func departed(among domains: [DomainRecord]) -> [(
-    record: DomainRecord, metadata: VMMetadata
-  )] {
+  package func departed(among domains: [DomainRecord]) -> [VM] {
     owned(among: domains.filter { $0.metadata.map { spec.node($0.node) == nil } ?? false })
   }
 

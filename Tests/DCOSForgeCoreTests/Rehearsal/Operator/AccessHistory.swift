@@ -86,8 +86,9 @@ struct AccessHistory {
       let old = before.machines[node.disk]
       let hasBooted = old?.boots != node.boots
       if hasBooted, !run.succeeded { behind.insert(node.disk) }
+      // A drained agent may stay suspended.
       let isReached =
-        run.succeeded
+        run.succeeded && after.domains.on(disk: node.disk)?.record.state == .running
         && (hasBooted || ["start", "restart"].contains(command.name) && reached.contains(node.name)
           || command.words == ["up"]
           || command.has("--undo") && command.name == "drain"

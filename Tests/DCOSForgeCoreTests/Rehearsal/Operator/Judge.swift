@@ -191,7 +191,7 @@ struct Judge {
     }
   }
 
-  private func warns(of text: String) -> Bool {
+  func warns(of text: String) -> Bool {
     let warnings =
       (run.report?.plan.warnings ?? []) + (run.report?.records ?? []).flatMap(\.outcome.warnings)
     return warnings.contains { $0.contains(text) }

@@ -80,6 +80,14 @@ struct RandomOperator {
     return wanted
   }
 
+  /// The steps of the last two commands, for the report of a violation.
+  var lastSteps: [String] {
+    driver.simulationRun.commandRuns.suffix(2).flatMap { run in
+      ["steps of \(run.command):"]
+        + (run.report?.records ?? []).map { "  \($0.step.id): \($0.outcome)" }
+    }
+  }
+
   private func parse(_ line: String) -> OperatorCommand {
     OperatorCommand(line, wanted, known: driver.rehearsal.spec.nodes.map(\.name))
   }
@@ -154,9 +162,10 @@ struct RandomOperator {
   }
 
   /// Once a wipe has applied a wrong edit, reverting it would be another wrong edit. An agent's line
-  /// can always return.
+  /// can return, unless its kept disk needs the key of someone who has left the team.
   private func canRevert(_ incident: Incident) -> Bool {
-    !incident.isEdit || !acceptsErasures || incident.kind == .missingLine
+    guard team?.listedOnKeptDisk == nil else { return false }
+    return !incident.isEdit || !acceptsErasures || incident.kind == .missingLine
   }
 
   mutating func note(_ event: String) {
@@ -246,7 +255,9 @@ struct RandomOperator {
     try checkStatus()
     try checkDrainsAreReported()
     try checkRestoreIsReported()
-    if mustStayHealthy, last.changes > 0 {
+    // A drained agent's health does not count, so the end of its drain shows that it needs `up`.
+    let isInstallationDue = command.name == "drain" && judge.warns(of: "has installed DC/OS")
+    if mustStayHealthy, last.changes > 0, !isInstallationDue {
       try wait()
       if case let health = try status(), !health.isHealthy {
         throw Violation("makes a healthy cluster unhealthy", health.summary)

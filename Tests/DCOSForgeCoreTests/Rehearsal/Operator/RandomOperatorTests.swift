@@ -1,6 +1,7 @@
 import FoundationEssentials
 import Testing
 
+@testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeRehearsal
 @testable import ForgeTestBasics
@@ -46,7 +47,8 @@ import Testing
         try user.recover(with: goal)
         return (nil, user.log)
       } catch {
-        return (error as? Violation ?? Violation("the simulation fails", "\(error)"), user.log)
+        let violation = error as? Violation ?? Violation("the simulation fails", "\(error)")
+        return (violation, user.log + user.lastSteps)
       }
     }
 
@@ -173,8 +175,35 @@ import Testing
     Trial(moves: moves, seed: 102).expectNoViolation()
   }
 
-  /// Seeds whose sequences once left an agent drained, hid a kept disk, or blamed the network.
-  @Test(arguments: TestSize.sample([156, 187, 980, 1572, 1784, 1816]))
+  @Test func upReturnsToServiceAnAgentWhoseDrainEndedBeforeItWasInstalled() {
+    let lines = ["drain a2", "wipe a2", "drain a2 --undo", "up"]
+    Trial(moves: lines.map { .run($0) }, topology: 2, seed: 0).expectNoViolation()
+  }
+
+  @Test func mesosDNSIsNotRestartedUnderAnAgentThatHasLeftTheFile() {
+    let agent = Self.topologies[2].spec.nodes(.agent)[1]
+    let moves: [Move] = [
+      .incident(Incident(kind: .missingLine, node: agent)), .run("stop --all"), .run("up"),
+    ]
+    Trial(moves: moves, topology: 2, seed: 0).expectNoViolation()
+  }
+
+  @Test func refusedUpRevokesAKeyOnAnAgentWhoseAddressWasEdited() throws {
+    var user = RandomOperator(Self.topologies[2], seed: 0)
+    let agent = Self.topologies[2].spec.nodes(.agent)[1]
+    var hasKey: Bool? {
+      user.cluster.state.node(agent.name)?.authorizedKeys.contains(Person.bob.key.publicKey)
+    }
+    try user.make(.grant(.key(.bob)))
+    #expect(hasKey == true)
+    try user.make(.incident(Incident(kind: .otherAddress, node: agent)))
+    try user.make(.revoke(.key(.bob)))
+    #expect(user.log.last?.hasPrefix("dcosforge up failed") == true)
+    #expect(hasKey == false)
+  }
+
+  @Test(
+    arguments: TestSize.sample([156, 60, 157, 182, 187, 468, 503, 980, 1533, 1572, 1784, 1816]))
   func sequenceThatOnceBrokeARuleKeepsAll(seed: Int) {
     noSequenceOfMovesSurprisesTheOperator(seed: seed)
   }

@@ -17,8 +17,6 @@ struct HealthStep: Step {
 
   /// A short interval, so that the run finishes soon after the last component becomes healthy.
   private static let maxInterval = Duration.seconds(10)
-  /// The most times that the failed services of one node are run again.
-  private static let maxReruns = 3
   /// The most failures of ignored checks that the outcome lists.
   private static let maximumShownFindings = 5
 
@@ -54,6 +52,10 @@ struct HealthStep: Step {
       do throws(ForgeError) {
         try await context.machines.updateMetadata(of: due) { (metadata) throws(ForgeError) in
           if installed.contains(metadata.node) {
+            // A maintenance window outlasts the VM that was drained.
+            if metadata.awaitsInstallation, metadata.has(.reactivation) {
+              awaited.insert(metadata.node)
+            }
             try metadata.apply(.installerStarted, .installed)
             if untested.contains(metadata.node) { try metadata.apply(.trialDue) }
             metadata.agentID = agents?.id(at: metadata.address) ?? metadata.agentID
@@ -77,7 +79,7 @@ struct HealthStep: Step {
       }
       guard health.isHealthy else {
         context.promptMasters(and: nodes.filter { healthy[$0.name] == nil })
-        await rerunFailedServices(health, &reruns, context)
+        await context.rerunFailedServices(health, &reruns)
         return await watch.pending(
           health.summary, timeout(health, context), failing: health.causes, in: health)
       }
@@ -103,24 +105,6 @@ struct HealthStep: Step {
       if excluded.isEmpty { context.verdict.withLock { [health] in $0 = health } }
       let lines = [health.summary] + health.ignoredFindings.prefix(Self.maximumShownFindings)
       return .done(.unchanged(lines.joined(separator: "; "), warnings: warnings))
-    }
-  }
-
-  /// Runs again the timers' services that failed, once nothing else is wrong. They fail while a run
-  /// has ZooKeeper or a master down, and would keep DC/OS's own checks failing until their timer
-  /// next fires, which may be ten minutes or a day away.
-  private func rerunFailedServices(
-    _ health: ClusterHealth, _ reruns: inout [NodeName: Int], _ context: StepContext
-  ) async {
-    guard health.firstCause?.component == .otherUnits else { return }
-    for node in health.nodes where reruns[node.node, default: 0] < Self.maxReruns {
-      let failed = node.units.repeatableRuns
-      guard let check = node[.otherUnits], check.waitsOn == nil,
-        check.unit.map(failed.contains) == true, let spec = context.spec.node(node.node)
-      else { continue }
-      reruns[node.node, default: 0] += 1
-      _ = try? await context.run(
-        RerunUnitsRequest(failed), on: spec, timeout: context.limits.answer)
     }
   }
 

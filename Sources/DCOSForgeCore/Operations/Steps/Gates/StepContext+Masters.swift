@@ -3,6 +3,7 @@ import ForgeDCOS
 import ForgeEngine
 import ForgeHealth
 import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 import ForgeSupport
@@ -64,15 +65,32 @@ extension StepContext {
       )
     }
     var watch = faultWatch
+    var reruns: [NodeName: Int] = [:]
     try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
       let health = await reader.read()
       guard let status = await blocker(health) else { return .done(()) }
       promptMasters()
+      await rerunFailedServices(health, &reruns)
       let unhealthy = awaiting().filter { health.problem(on: $0, in: components) != nil }.map(
         \.name)
       let failing = health.causes.filter { unhealthy.contains($0.node) }
       return await watch.pending(
         status, timeout(status, health.ignoreAdvice()), failing: failing, in: health)
+    }
+  }
+
+  /// Runs again the timers' services that failed, three times at most, once nothing else is wrong.
+  /// They fail while a run has ZooKeeper or a master down, and would keep DC/OS's own checks
+  /// failing until their timer next fires, which may be ten minutes or a day away.
+  func rerunFailedServices(_ health: ClusterHealth, _ reruns: inout [NodeName: Int]) async {
+    guard health.firstCause?.component == .otherUnits else { return }
+    for node in health.nodes where reruns[node.node, default: 0] < 3 {
+      let failed = node.units.repeatableRuns
+      guard let check = node[.otherUnits], check.waitsOn == nil,
+        check.unit.map(failed.contains) == true, let target = spec.node(node.node)
+      else { continue }
+      reruns[node.node, default: 0] += 1
+      _ = try? await run(RerunUnitsRequest(failed), on: target, timeout: limits.answer)
     }
   }
 }

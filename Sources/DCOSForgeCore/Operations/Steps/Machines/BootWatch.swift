@@ -1,6 +1,7 @@
 import ForgeClusterAccess
 import ForgeEngine
 import ForgeModel
+import ForgePlanning
 import ForgePorts
 import ForgeRedaction
 
@@ -14,7 +15,7 @@ struct BootWatch {
 
   private let node: NodeSpec
   private let context: StepContext
-  private var vm: Provisioner.VM?
+  private var vm: VM?
   private var lastCheck: Moment
   private var checkCount = 0
   private var previous = ""

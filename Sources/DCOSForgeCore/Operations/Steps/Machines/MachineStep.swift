@@ -50,7 +50,7 @@ struct MachineStep: Step {
 
   /// Undefines a VM that lacks some disks, and keeps its other disks. Its snapshots are deleted,
   /// because they cannot be reverted without the missing disks.
-  private func undefine(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
+  private func undefine(_ vm: VM, _ context: StepContext) async throws(ForgeError) {
     let machines = context.machines
     guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }
     // If the VM's metadata says that it awaits new disks, it is already the replacement VM that an
@@ -134,7 +134,7 @@ struct MachineStep: Step {
   /// Gives a VM a new system disk. The domain stays defined throughout, so that its metadata always
   /// protects its other disks.
   private func redefine(
-    _ old: Provisioner.VM, as domain: DomainDefinition, _ context: StepContext
+    _ old: VM, as domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
     guard old.metadata.lifecycle.systemDiskWipe != .agreed, !old.record.state.hasLiveMemoryState
     else {

@@ -8,8 +8,6 @@ import ForgeSupport
 
 /// The operations on VMs and their volumes that several steps share.
 final class Provisioner: Sendable {
-  typealias VM = (record: DomainRecord, metadata: VMMetadata)
-
   let placement: Placement
   let inventory: HypervisorInventory
   let writer: MetadataWriter

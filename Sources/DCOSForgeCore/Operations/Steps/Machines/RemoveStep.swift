@@ -52,7 +52,7 @@ struct RemoveStep: Step {
   /// Runs `sync` in the guest if it is reachable, because the node may later return to these disks.
   /// A clean shutdown is avoided, because the Mesos agent could then report the end of the tasks
   /// that ``DrainStep`` deliberately left running.
-  private func flushDisks(of vm: Provisioner.VM, _ context: StepContext) async {
+  private func flushDisks(of vm: VM, _ context: StepContext) async {
     guard vm.record.state == .running, vm.metadata.hasCompletedFirstBoot,
       let hostKey = vm.metadata.parts[.hostKey].flatMap(HostKey.publicKey)
     else { return }

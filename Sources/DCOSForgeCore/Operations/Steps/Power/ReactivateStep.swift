@@ -8,7 +8,8 @@ struct ReactivateStep: Step {
   let agent: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let metadata = try await context.machines.findVM(of: agent.name)?.metadata
+    let vm = try await context.machines.findVM(of: agent.name)
+    let metadata = vm?.metadata
     if case .undoDrain = context.blueprint.request.action {
       try await context.machines.record(.takenBack, of: [agent])
       let masters = context.spec.nodes(.master)
@@ -28,8 +29,11 @@ struct ReactivateStep: Step {
       throw refusal
     }
     // An agent that has returned to a broken installation never registers.
-    guard (try? await context.facts(of: agent))?.dcos.isFinished != false else {
-      return .unchanged("DC/OS is not installed")
+    guard vm.flatMap(context.blueprint.reason(toRecreate:)) == nil,
+      (try? await context.facts(of: agent))?.dcos.isFinished != false
+    else {
+      let warning = "\(agent.name) takes no tasks until \(dcosforge: "up") has installed DC/OS"
+      return .unchanged("DC/OS is not installed", warnings: [warning])
     }
     try await AgentMaintenance(agent: agent).reopen(
       context.limited(to: context.limits.quorum + context.limits.join))

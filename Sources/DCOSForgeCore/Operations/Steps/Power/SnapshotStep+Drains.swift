@@ -1,11 +1,12 @@
 import ForgeClusterAccess
 import ForgeModel
+import ForgePlanning
 
 /// A drain describes the agent's hardware and not its disks, so it outlives a revert.
 extension StepContext {
   /// Returns the agents' drains. If a killed restore has reverted an agent, only the pool's copy of
   /// its metadata has the drain, which is put back before anything rewrites that copy.
-  func drainsToKeep(of vms: [Provisioner.VM]) async throws(ForgeError) -> [NodeName: DrainRecord] {
+  func drainsToKeep(of vms: [VM]) async throws(ForgeError) -> [NodeName: DrainRecord] {
     var drains: [NodeName: DrainRecord] = [:]
     for (record, metadata) in vms where metadata.role.isAgent {
       drains[metadata.node] = metadata.drain

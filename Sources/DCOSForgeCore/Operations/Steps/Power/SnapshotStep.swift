@@ -67,7 +67,7 @@ struct SnapshotStep: Step {
     losses.contains { $0.key == Loss.Key(.detach, .vm, of: node) }
   }
 
-  private func run(on vm: Provisioner.VM, _ drain: DrainRecord?, _ context: StepContext)
+  private func run(on vm: VM, _ drain: DrainRecord?, _ context: StepContext)
     async throws(ForgeError)
   {
     switch action {

@@ -78,7 +78,7 @@ struct StartStep: Step {
   /// Resizes a VM that is off. The domain is redefined last, so that a later run finds the same
   /// changes if this one is interrupted.
   private func resize(
-    to wanted: DomainDefinition, from vm: Provisioner.VM, _ changes: [MachineChange],
+    to wanted: DomainDefinition, from vm: VM, _ changes: [MachineChange],
     _ context: StepContext
   ) async throws(ForgeError) {
     var domain = wanted

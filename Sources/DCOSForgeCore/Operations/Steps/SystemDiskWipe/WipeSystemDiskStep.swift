@@ -58,7 +58,7 @@ struct WipeSystemDiskStep: Step {
     return try await AgentDrain(agent: agent, alternative: alternative).run(context).warnings
   }
 
-  private func erase(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
+  private func erase(_ vm: VM, _ context: StepContext) async throws(ForgeError) {
     let gate = context.gate
     let identity = context.blueprint.identity
     // The snapshots are deleted before the system disk, so that libvirt also removes them from the

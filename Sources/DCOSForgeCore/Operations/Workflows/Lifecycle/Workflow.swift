@@ -106,10 +106,12 @@ package struct Workflow: Sendable {
     where wanted.keys.hasUserKey(of: disk) && !wanted.keys.hasHostKey(of: disk) {
       returning.append(disk)
     }
-    if case let keys = wanted.keys.reinstatingHostKeys(of: returning), keys != wanted.keys {
+    var workflow = self
+    workflow.wanted.keys = wanted.keys.reinstatingHostKeys(of: returning)
+    workflow.wanted.spec.nodes =
+      planner.blueprint.nodesAtOwnAddresses(among: observed.domains) ?? wanted.spec.nodes
+    if workflow.wanted != wanted {
       await connections.close()
-      var workflow = self
-      workflow.wanted.keys = keys
       return try await workflow.prepare(
         awaitingShutdowns: awaitingShutdowns, canConfirm: canConfirm)
     }

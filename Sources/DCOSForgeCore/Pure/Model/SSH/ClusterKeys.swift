@@ -5,6 +5,8 @@ package struct ClusterKeys: Hashable, Sendable {
     package var generation: Int
     /// The key that is replacing `key`. Until that is recorded, the node may present either.
     package var next: HostKey?
+    /// The public key that was replacing `key` when the node's snapshot or kept disk was made.
+    package var offered: [UInt8]?
     /// The fingerprint that `adopt --host-key` gives for the node.
     package var vouchedFingerprint: String?
 
@@ -59,8 +61,9 @@ package struct ClusterKeys: Hashable, Sendable {
       NodeEndpoint(
         node: node.name, address: node.address, port: login.port, user: login.user, hostKey: $0)
     }
-    endpoint?.nextHostKey = hosts[node.name]?.next?.publicBytes
-    endpoint?.vouchedFingerprint = hosts[node.name]?.vouchedFingerprint
+    let host = hosts[node.name]
+    endpoint?.otherHostKeys = [host?.next?.publicBytes, host?.offered].compactMap(\.self)
+    endpoint?.vouchedFingerprint = host?.vouchedFingerprint
     return endpoint
   }
 }

@@ -7,9 +7,9 @@ package struct NodeEndpoint: Hashable, Sendable {
   package var user: String
   /// The public Ed25519 key (32 bytes).
   package var hostKey: [UInt8]
-  /// The key that the node may present instead, while its host key is being replaced.
-  package var nextHostKey: [UInt8]?
-  /// The fingerprint of a regenerated key that the operator vouches for, which replaces both.
+  /// The keys that the node may present instead, while its host key is being replaced.
+  package var otherHostKeys: [[UInt8]] = []
+  /// The fingerprint of a regenerated key that the operator vouches for, which replaces all.
   package var vouchedFingerprint: String?
   /// Whether the login may fall back to the state directory's former user keys.
   package var allowsFormerKeys = true
@@ -33,6 +33,6 @@ package struct NodeEndpoint: Hashable, Sendable {
 
   package func isIdentified(by key: [UInt8]) -> Bool {
     if let vouchedFingerprint { return HostKey.fingerprint(of: key) == vouchedFingerprint }
-    return key == hostKey || key == nextHostKey
+    return key == hostKey || otherHostKeys.contains(key)
   }
 }

@@ -1,4 +1,4 @@
-import ForgeModel
+package import ForgeModel
 import ForgeNodeProtocol
 
 /// The planner for the cluster's record of access, and for the runs that only pass it on.
@@ -102,5 +102,23 @@ struct AccessPlanner {
       return access.revokesKeys && node.existing?.login == nil
     }
     return blueprint.acceptsRevokedKey(metadata)
+  }
+}
+
+extension Blueprint {
+  /// Returns the nodes at the addresses that their VMs have, if the run only passes on access. An
+  /// edited address in the cluster file must not leave a removed key on the VM.
+  package func nodesAtOwnAddresses(among domains: [DomainRecord]) -> [NodeSpec]? {
+    switch request.action {
+    case .revoke, .followBoots: break
+    default: return nil
+    }
+    let vms = identity.owned(among: domains).map { ($0.metadata.node, $0.metadata.address) }
+    let addresses = Dictionary(vms) { first, _ in first }
+    var nodes = wanted.spec.nodes
+    for (index, node) in nodes.enumerated() {
+      nodes[index].address = addresses[node.name] ?? node.address
+    }
+    return Set(nodes.map(\.address)).count == nodes.count ? nodes : nil
   }
 }

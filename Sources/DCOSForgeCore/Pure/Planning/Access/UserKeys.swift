@@ -48,6 +48,7 @@ extension ClusterKeys {
       else { continue }
       host.next = host.next ?? host.key
       host.key.publicBytes = earlier
+      host.offered = vm.lifecycle.nextHostKey.flatMap(ForgeModel.HostKey.publicKey)
       keys.hosts[vm.node] = host
     }
     return keys

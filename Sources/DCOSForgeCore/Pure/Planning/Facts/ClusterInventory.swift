@@ -1,6 +1,6 @@
-import ForgeModel
+package import ForgeModel
 
-typealias VM = (record: DomainRecord, metadata: VMMetadata)
+package typealias VM = (record: DomainRecord, metadata: VMMetadata)
 
 /// An index of the cluster's VMs, disks and snapshots on all hypervisors. It is a class because
 /// every planner stores it, and copying a struct would cost code size and time.

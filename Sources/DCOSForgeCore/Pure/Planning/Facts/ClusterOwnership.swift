@@ -6,7 +6,7 @@ import ForgeSupport
 package struct ClusterOwnership: Sendable {
   private let spec: ClusterSpec
   private var keys: ClusterKeys
-  package let vms: [(record: DomainRecord, metadata: VMMetadata)]
+  package let vms: [VM]
   /// The VMs' metadata or, if no VM exists, the copies stored with the kept disks.
   private let vmMetadata: [VMMetadata]
 

@@ -98,9 +98,7 @@ extension ClusterIdentity {
   }
 
   /// Returns the disks that a VM's metadata lists, with the system disk first.
-  package func disks(
-    of vm: (record: DomainRecord, metadata: VMMetadata)
-  ) -> [(id: VolumeID, detail: String)] {
+  package func disks(of vm: VM) -> [(id: VolumeID, detail: String)] {
     let host = vm.record.hypervisor
     let metadata = vm.metadata
     let names = volumes(of: metadata.node, generation: metadata.generation)

@@ -123,7 +123,9 @@ struct PowerPlanner {
   func undoDrainPlan(of agents: [NodeName]) -> Plan {
     let names = Set(agents)
     let selected = vms.filter { names.contains($0.node.name) }
-    let stopped = inventory.hasRunningQuorum() ? selected.filter { $0.transition != .keep } : []
+    let stopped = (inventory.hasRunningQuorum() ? selected : []).filter { agent in
+      agent.transition != .keep && agent.vm.flatMap { blueprint.reason(toRecreate: $0) } == nil
+    }
     let running = selected.filter { $0.transition == .keep }
     let steps =
       infrastructureSteps(stopped)
@@ -262,16 +264,22 @@ struct PowerPlanner {
 
   private func missingVMReason(_ nodeState: NodeState) -> String? {
     guard let vm = nodeState.vm else { return "VM does not exist" }
-    let isWiped =
-      vm.metadata.generation < blueprint.generation(nodeState.node)
-      || vm.metadata.awaitsNewSystemDisk
-    return isWiped ? "a wipe was interrupted" : vm.record.disposableDiskReason
+    return blueprint.reason(toRecreate: vm)
   }
 
   private var starts: StartPlanner { StartPlanner(blueprint: blueprint, step: step) }
 
   private var restarts: RestartPlanner {
     RestartPlanner(blueprint: blueprint, masterOrder: observed.masterOrder, step: step)
+  }
+}
+
+extension Blueprint {
+  /// Returns why `up` must create the VM again before it can serve, or nil if it need not.
+  package func reason(toRecreate vm: VM) -> String? {
+    let generation = wanted.keys.hosts[vm.metadata.node]?.generation ?? 1
+    let isWiped = vm.metadata.generation < generation || vm.metadata.awaitsNewSystemDisk
+    return isWiped ? "a wipe was interrupted" : vm.record.disposableDiskReason
   }
 }
 

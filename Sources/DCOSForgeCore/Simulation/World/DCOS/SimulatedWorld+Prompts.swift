@@ -6,6 +6,7 @@ import ForgePorts
 /// A run of `prompt.sh` on a node.
 struct SimulatedPromptScript: Sendable {
   var request: PromptRequest
+  var run: Int
   var ends: Moment
   var sent: [PromptRecord] = []
 }
@@ -14,7 +15,7 @@ extension PromptRequest: SimulatedTask {
   func simulate(_ run: TaskRun) async throws(ForgeError) -> CommandResult {
     try run.change { world, node in
       let ends = world.now.advanced(by: Self.duration)
-      world.machines[node.disk]?.promptScript = .init(request: self, ends: ends)
+      world.machines[node.disk]?.promptScript = .init(request: self, run: world.run, ends: ends)
       world.sendDuePrompts(on: node.disk)
     }
     try await run.wait { world, node in

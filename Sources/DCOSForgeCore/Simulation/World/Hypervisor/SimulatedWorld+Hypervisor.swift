@@ -241,6 +241,12 @@ extension SimulatedWorld {
     powerOff(disk)
     markNonexistent(disk)
     machines[disk] = nil
+    // A later disk may have the same name, and count its boots from the start.
+    for (name, app) in marathon.replicated {
+      for index in app.replicas.indices where app.replicas[index].host.disk == disk {
+        marathon.replicated[name]?.replicas[index].host.boot = -1
+      }
+    }
   }
 
   // MARK: domains
@@ -252,6 +258,8 @@ extension SimulatedWorld {
       throw Self.fault("domain already exists with UUID \(other.record.uuid)", on: wanted.name)
     }
     let old = domains[wanted.uuid]
+    // libvirt keeps snapshots with the domain, so those of a lost one do not pass to its successor.
+    if old == nil { snapshots[wanted.uuid] = nil }
     if let old, old.record.name != wanted.name {
       throw Self.fault("UUID belongs to domain \(old.record.name)", on: wanted.name)
     }

@@ -56,8 +56,11 @@ extension InvariantState {
   }
 
   /// Returns a violation if Mesos-DNS is restarted although an agent has run since before this run.
-  func checkNoAppRuns(before prompt: StartupPrompt, _ world: SimulatedWorld) -> String? {
-    guard prompt.action == .restartMesosDNS, world.isRunAlive else { return nil }
+  func checkNoAppRuns(before prompt: StartupPrompt, on node: NodeName, _ world: SimulatedWorld)
+    -> String?
+  {
+    let isOfThisRun = world.isRunAlive && world.node(node)?.promptScript?.run == world.run
+    guard prompt.action == .restartMesosDNS, isOfThisRun else { return nil }
     let agent = world.nodes.first {
       $0.installedRole?.isAgent == true && $0.isUp && $0.hasRegistered && $0.booted < runBegan
         && $0.dcosStarted.map { $0 < runBegan } == true

@@ -326,7 +326,7 @@ package struct InvariantState: Sendable {
     case .changed(let node, _):
       return ownership(of: node, world) ?? (isChange ? checkChangeAllowed(node) : nil)
     case .prompted(let node, let prompt):
-      return ownership(of: node, world) ?? checkNoAppRuns(before: prompt, world)
+      return ownership(of: node, world) ?? checkNoAppRuns(before: prompt, on: node, world)
     case .dcos(let node, .installing):
       return ownership(of: node, world) ?? checkInstalledOnce(node, world)
         ?? (isChange ? checkChangeAllowed(node) : nil)
