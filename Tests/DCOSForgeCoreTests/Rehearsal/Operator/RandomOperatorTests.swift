@@ -203,7 +203,9 @@ import Testing
   }
 
   @Test(
-    arguments: TestSize.sample([156, 60, 157, 182, 187, 468, 503, 980, 1533, 1572, 1784, 1816]))
+    arguments: TestSize.sample([
+      156, 60, 157, 182, 187, 468, 503, 980, 1533, 1572, 1784, 1785, 1807, 1816, 1851, 1923,
+    ]))
   func sequenceThatOnceBrokeARuleKeepsAll(seed: Int) {
     noSequenceOfMovesSurprisesTheOperator(seed: seed)
   }

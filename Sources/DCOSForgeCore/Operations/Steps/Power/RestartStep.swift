@@ -15,7 +15,10 @@ struct RestartStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let vm = try await context.machines.vm(of: node)
-    let isMember = node.role != .bootstrap && !vm.metadata.awaitsInstallation
+    var isMember = node.role != .bootstrap && !vm.metadata.awaitsInstallation
+    if !isMember, node.role.isAgent, vm.record.state == .running {
+      isMember = (try? await context.facts(of: node))?.dcos.isFinished == true
+    }
     let masters = context.spec.nodes(.master)
     var mustRejoin = node.role == .master && !vm.metadata.hasNeverJoined
     if mustRejoin, mode == .forced {

@@ -65,7 +65,10 @@ struct LossAssessor {
 
   func powerOff(_ vm: VM) -> [Loss] {
     let node = vm.metadata.node
-    let hasTasks = vm.metadata.role.isAgent && !vm.metadata.awaitsInstallation
+    // An agent takes tasks once it is installed, which an interrupted run has not recorded.
+    var mayBeInstalled = !vm.metadata.hasNeverJoined
+    if case .facts(let facts)? = observed.nodes[node] { mayBeInstalled = facts.dcos.isFinished }
+    let hasTasks = vm.metadata.role.isAgent && (mayBeInstalled || !vm.metadata.awaitsInstallation)
     let deleted = inventory.storage(of: vm).missingFiles.map { ", with the last copy of its \($0)" }
     return [Loss(.powerOff, .vm, of: node, "the VM" + deleted.joined())]
       + (hasTasks ? [tasks(on: node)] : [])

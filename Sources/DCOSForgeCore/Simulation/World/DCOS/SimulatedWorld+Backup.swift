@@ -19,8 +19,6 @@ package struct SimulatedData: Hashable, Sendable {
 }
 
 extension SimulatedWorld {
-  private static let restoreFence = "dcosforge: a restore is in progress"
-
   mutating func beginEpoch(of leader: IPv4Address, among voters: [IPv4Address]) {
     let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max { $0.zxid < $1.zxid }
     guard var data = newest, let disk = disk(at: leader) else { return }
@@ -49,6 +47,8 @@ extension SimulatedWorld {
     let part = request.part
     // In the simulation, ZooKeeper's data stands for all of a master's data stores.
     guard request.stores.contains(.zooKeeper) || part == .begin || part == .finish else { return }
+    let work = request.rebuilds ? "rebuild of the masters" : "restore"
+    let fence = "dcosforge: a \(work) is in progress"
     switch part {
     case .space: return
     case .begin: node.restoreMark = UnfinishedRestore(.staged, request.mark)
@@ -75,7 +75,7 @@ extension SimulatedWorld {
       if !request.rebuilds { node.restoreMark?.phase = .resumed }
       // A real unit logs that a restore blocks it only while that lasts, so replace those lines.
       for index in journal.indices
-      where journal[index].node == node.name && journal[index].text == Self.restoreFence {
+      where journal[index].node == node.name && journal[index].text == fence {
         journal[index].text = "Starting"
       }
     case .stop, .keys, .users, .clients, .finish: break
@@ -90,11 +90,8 @@ extension SimulatedWorld {
     if stops {
       node.isFenced = true
       node.stopDCOS()
-      if !request.rebuilds {
-        journal.append(
-          .init(
-            moment: now, node: node.name, unit: "dcos-exhibitor.service", text: Self.restoreFence))
-      }
+      journal.append(
+        .init(moment: now, node: node.name, unit: "dcos-exhibitor.service", text: fence))
     }
     machines[disk] = node
     change(.changed(node.name, "restore \(part.rawValue)"))
