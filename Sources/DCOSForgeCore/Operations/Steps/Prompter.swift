@@ -161,9 +161,8 @@ extension StartupPrompt.Situation {
     let started = nodes(in: .installAgent, .stop).union(off.map(\.metadata.node))
     let masters = blueprint.wanted.spec.nodes(.master).count
     // An agent that has left the cluster file may still run apps.
-    let agents =
-      blueprint.wanted.spec.nodes.filter(\.role.isAgent).map(\.name)
-      + vms.filter(\.metadata.role.isAgent).map(\.metadata.node)
+    var agents = blueprint.wanted.spec.nodes.filter(\.role.isAgent).map(\.name)
+    agents += vms.filter(\.metadata.role.isAgent).map(\.metadata.node)
     self.init(
       masters: masters, isNewEnsemble: nodes(in: .installMaster).count == masters,
       startsAllAgents: started.isSuperset(of: agents))

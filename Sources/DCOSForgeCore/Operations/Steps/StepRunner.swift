@@ -48,7 +48,7 @@ package struct StepRunner: Sendable {
       blueprint, context: context, connections: connections, gate: gate,
       placement: plan.placement ?? Placement(spec, fixedHypervisors: [:], room: [:]), hosts: hosts)
     rebuild = Locked(Restoration(rebuilding: spec))
-    drains = SharedDrains(plan, blueprint.request)
+    drains = SharedDrains(plan, blueprint.request, vms: domains.compactMap(\.metadata))
     files = StepOutput(.checksums, observed: servedFiles)
     healthOutcome = HealthOutcome(context)
     prompter = Prompter(

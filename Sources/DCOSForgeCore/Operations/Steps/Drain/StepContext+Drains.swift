@@ -17,11 +17,13 @@ final class SharedDrains: Sendable {
   let departures: [NodeName: Departure]
   /// The records of `drain` that the VMs had when the plan was made, which their successors inherit.
   let records: [NodeName: VMMetadata]
+  let awaitingReactivation: Set<NodeName>
   let ledger: Locked<DrainLedger>
   fileprivate let isScheduling = Locked(false)
   private let listing = Locked(Listing())
 
-  init(_ plan: Plan, _ request: Request) {
+  init(_ plan: Plan, _ request: Request, vms: [VMMetadata]) {
+    awaitingReactivation = Set(vms.filter { $0.has(.reactivation) }.map(\.node))
     departures = plan.departures
     records = plan.drainedAgents
     ledger = Locked(DrainLedger(plan.apps, allowsDowntime: request.allowsDowntime))

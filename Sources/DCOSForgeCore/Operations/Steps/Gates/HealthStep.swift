@@ -53,9 +53,8 @@ struct HealthStep: Step {
         try await context.machines.updateMetadata(of: due) { (metadata) throws(ForgeError) in
           if installed.contains(metadata.node) {
             // A maintenance window outlasts the VM that was drained.
-            if metadata.awaitsInstallation, metadata.has(.reactivation) {
-              awaited.insert(metadata.node)
-            }
+            let mayBeClosed = metadata.awaitsInstallation && metadata.has(.reactivation)
+            if mayBeClosed { awaited.insert(metadata.node) }
             try metadata.apply(.installerStarted, .installed)
             if untested.contains(metadata.node) { try metadata.apply(.trialDue) }
             metadata.agentID = agents?.id(at: metadata.address) ?? metadata.agentID

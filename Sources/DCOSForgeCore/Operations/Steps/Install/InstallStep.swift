@@ -10,16 +10,16 @@ struct InstallStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let installation = Installation(of: node, files: try files.get(), context)
-    let vm = try await context.machines.findVM(of: node.name)?.metadata
     if context.blueprint.generation(node) > 1 {
       try await context.machines.record(.installerStarted, of: [node])
     }
     // Nothing else keeps tasks off a drained agent from its first second. One that has kept its
     // data disks must register, so that its volumes can be checked.
-    let isDrained = context.drains.records[node.name] != nil
-    let mustRegister = isDrained ? vm?.isWipingSystemDisk : vm?.has(.reactivation)
-    if isDrained, mustRegister != true, !context.spec.dcos.version.honorsMaintenance {
-      try await AgentMaintenance(agent: node).hold(context)
+    let (maintenance, version) = (AgentMaintenance(agent: node), context.spec.dcos.version)
+    var mustRegister = context.drains.awaitingReactivation.contains(node.name)
+    if context.drains.records[node.name] != nil {
+      mustRegister = try await context.machines.vm(of: node).metadata.isWipingSystemDisk
+      if !mustRegister, !version.honorsMaintenance { try await maintenance.hold(context) }
     }
     // The installer does not end until each unit's first start has, which for Exhibitor in DC/OS
     // 2.2 is when ZooKeeper listens.
@@ -28,7 +28,7 @@ struct InstallStep: Step {
     let report = try await context.run(
       InstallRequest(installation), on: node, timeout: context.limits.install, showsProgress: true)
     // `drain` may have held the agent before it had DC/OS.
-    if mustRegister == true { try await AgentMaintenance(agent: node).release(context) }
+    if mustRegister { try await maintenance.release(context) }
     return report.changed ? .changed(report.summary) : .unchanged(report.summary)
   }
 }

@@ -14,9 +14,9 @@ struct ReactivateStep: Step {
       try await context.machines.record(.takenBack, of: [agent])
       let masters = context.spec.nodes(.master)
       var running = masters.count { $0.existing != nil }
-      for master in masters
-      where try await context.machines.findVM(of: master.name)?.metadata.hasNeverJoined == false {
-        if try await context.machines.vm(of: master).record.state == .running { running += 1 }
+      for master in masters {
+        let vm = try await context.machines.findVM(of: master.name)
+        if vm?.metadata.hasNeverJoined == false, vm?.record.state == .running { running += 1 }
       }
       guard running > masters.count / 2 else {
         return .changed("most masters are off; \(dcosforge: "up") returns it to service")
