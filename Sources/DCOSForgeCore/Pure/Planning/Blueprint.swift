@@ -140,7 +140,8 @@ package final class Blueprint: Sendable {
     return metadata
   }
 
-  package func generation(_ node: NodeSpec) -> Int { wanted.keys.hosts[node.name]?.generation ?? 1 }
+  package func generation(_ node: NodeSpec) -> Int { generation(of: node.name) }
+  func generation(of node: NodeName) -> Int { wanted.keys.hosts[node]?.generation ?? 1 }
 
   private func parts(_ node: NodeSpec) -> [MachinePart: String] {
     var parts = commonParts

@@ -305,6 +305,21 @@ import Testing
     #expect(report.status == .success && bench.fewestServing("web") == 1)
   }
 
+  @Test func agentWithAnUnrecordedInstallationIsDrainedEvenIfItsFactsCannotBeRead() throws {
+    let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
+    try bench.deploy("web", on: [0, 0])
+    let lifecycle = try #require(VMLifecycle(.installing))
+    bench.changeDomain("lxb001") { $0.metadata?.lifecycle = lifecycle }
+    let (wanted, request) = (bench.wanted, Request(.power(.restart, [bench.agents[0]])))
+    _ = try Simulation.run(on: bench.cluster) { cluster in
+      var context = cluster.context(of: wanted.spec)
+      context.shell = AnsweringShell(base: context.shell) { $1 is FactsRequest ? "" : nil }
+      return try await Workflow(request, wanted, context: context)
+        .run(delegate: UnattendedDelegate())
+    }
+    #expect(bench.objects(of: "shut-down-domain") == ["lxb001"] && bench.fewestServing("web") == 1)
+  }
+
   @Test func runThatBeginsWhileAReplicaStartsWaitsForIt() throws {
     let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
     try bench.deploy("web", on: [0, 1]) { ($0.isOnePerAgent, $0.startup) = (true, .seconds(150)) }

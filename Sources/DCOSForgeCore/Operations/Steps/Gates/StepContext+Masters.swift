@@ -79,12 +79,13 @@ extension StepContext {
     }
   }
 
-  /// Runs again the timers' services that failed, three times at most, once nothing else is wrong.
+  /// Runs again the timers' services that failed, once nothing else is wrong.
   /// They fail while a run has ZooKeeper or a master down, and would keep DC/OS's own checks
   /// failing until their timer next fires, which may be ten minutes or a day away.
   func rerunFailedServices(_ health: ClusterHealth, _ reruns: inout [NodeName: Int]) async {
     guard health.firstCause?.component == .otherUnits else { return }
-    for node in health.nodes where reruns[node.node, default: 0] < 3 {
+    let rerunLimit = 3
+    for node in health.nodes where reruns[node.node, default: 0] < rerunLimit {
       let failed = node.units.repeatableRuns
       guard let check = node[.otherUnits], check.waitsOn == nil,
         check.unit.map(failed.contains) == true, let target = spec.node(node.node)

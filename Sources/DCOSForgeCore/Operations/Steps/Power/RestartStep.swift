@@ -17,7 +17,8 @@ struct RestartStep: Step {
     let vm = try await context.machines.vm(of: node)
     var isMember = node.role != .bootstrap && !vm.metadata.awaitsInstallation
     if !isMember, node.role.isAgent, vm.record.state == .running {
-      isMember = (try? await context.facts(of: node))?.dcos.isFinished == true
+      let isInstalled = (try? await context.facts(of: node))?.dcos.isFinished
+      isMember = isInstalled ?? context.drains.departures[node.name]?.isServing ?? false
     }
     let masters = context.spec.nodes(.master)
     var mustRejoin = node.role == .master && !vm.metadata.hasNeverJoined

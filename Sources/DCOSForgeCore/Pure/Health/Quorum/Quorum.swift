@@ -82,13 +82,8 @@ package enum QuorumEvaluation: Hashable, Sendable {
 
 struct QuorumEvaluator {
   let masters: [NodeSpec]
-  let acceptsLatent: Bool
-  private(set) var leader: NodeSpec?
-
-  init(masters: [NodeSpec], acceptsLatent: Bool = false) {
-    self.masters = masters
-    self.acceptsLatent = acceptsLatent
-  }
+  var acceptsLatent = false
+  var leader: NodeSpec?
 
   private func isExcused(_ server: ExhibitorResponse.Server) -> Bool {
     acceptsLatent && server.code == 0

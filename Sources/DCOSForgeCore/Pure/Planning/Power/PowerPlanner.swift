@@ -277,8 +277,8 @@ struct PowerPlanner {
 extension Blueprint {
   /// Returns why `up` must create the VM again before it can serve, or nil if it need not.
   package func reason(toRecreate vm: VM) -> String? {
-    let generation = wanted.keys.hosts[vm.metadata.node]?.generation ?? 1
-    let isWiped = vm.metadata.generation < generation || vm.metadata.awaitsNewSystemDisk
+    let isWiped =
+      vm.metadata.generation < generation(of: vm.metadata.node) || vm.metadata.awaitsNewSystemDisk
     return isWiped ? "a wipe was interrupted" : vm.record.disposableDiskReason
   }
 }
