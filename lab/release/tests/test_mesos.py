@@ -75,6 +75,36 @@ class Mesos(unittest.TestCase):
         status = self.framework.wait("stubborn", "TASK_KILLED")
         self.assertEqual(status["message"], "Command terminated with signal Killed")
 
+    def test_the_operator_api_shows_the_result_of_each_kind_of_check(self):
+        def wait_for_status(name, **expected):
+            def matches():
+                url, call = f"http://{MASTER}:5050/api/v1", {"type": "GET_TASKS"}
+                tasks = self.master.send("POST", url, call)[1]["get_tasks"]["tasks"]
+                (status,) = (one["statuses"][-1] for one in tasks if one["name"] == name)
+                return status | expected == status
+
+            world.wait_for(f"{name} with {expected}", matches, 20)
+
+        timing = {"delay_seconds": 0, "interval_seconds": 0.5, "timeout_seconds": 5}
+        health = timing | {"type": "COMMAND", "command": {"value": "true"}}
+        server = "echo ready; until [ -e /run/$0 ]; do sleep 0.1; done; cd /run; exec python3"
+        server += " -m http.server --bind 127.0.0.1 18080"
+        command = {"command": {"value": "test -e /run/COMMAND || exit 7"}}
+        for kind, target, before, after in (
+            ("COMMAND", command, {"exit_code": 7}, {"exit_code": 0}),
+            ("HTTP", {"port": 18080, "path": "/missing"}, {}, {"status_code": 404}),
+            ("TCP", {"port": 18080}, {"succeeded": False}, {"succeeded": True}),
+        ):
+            key = kind.lower()
+            check = timing | {"type": kind, key: target}
+            self.run_task(kind, server.replace("$0", kind), check=check, health_check=health)
+            wait_for_status(kind, healthy=True, check_status={"type": kind, key: before})
+            self.agent.run("touch", f"/run/{kind}")
+            wait_for_status(kind, healthy=True, check_status={"type": kind, key: after})
+            self.framework.call("KILL", {"task_id": {"value": kind}})
+            status = self.framework.wait(kind, "TASK_KILLED")
+            self.assertEqual(status["check_status"], {"type": kind, key: {}})
+
     def test_a_signal_to_the_container_reaches_the_task(self):
         self.run_task("signalled", STUBBORN)
         for process in self.agent.processes("standin mesos-containerizer"):

@@ -19,7 +19,7 @@ from typing import Any, NoReturn
 from uuid import uuid4
 
 from .mesos_containerizer import command_line, variables
-from .mesos_health_checker import verdicts
+from .mesos_health_checker import check_statuses, empty_status, verdicts
 
 Json = dict[str, Any]
 
@@ -63,6 +63,7 @@ class Executor:
         self.subscribed = self.killed = self.ended = self.shutting_down = False
         self.task_acknowledged = self.reports_killing = self.failed_health_check = False
         self.task: Json = {}
+        self.findings: Json = {}  # an update for one kind of check repeats the other's result
         self.process: subprocess.Popen[bytes] | None = None
         self.unacknowledged: dict[str, Json] = {}  # updates by UUID, oldest first
 
@@ -90,6 +91,8 @@ class Executor:
         uuid = base64.b64encode(uuid4().bytes).decode()
         status = {"task_id": self.task["task_id"], "state": state, "source": "SOURCE_EXECUTOR"}
         status |= {"executor_id": self.ids["executor_id"], "uuid": uuid, "timestamp": time.time()}
+        if "check" in self.task:
+            status["check_status"] = empty_status(self.task["check"])
         self.unacknowledged[uuid] = {"status": status | fields}
         if self.subscribed:
             self.send(self.unacknowledged[uuid])
@@ -112,14 +115,26 @@ class Executor:
         threading.Thread(target=self.reap, args=(self.process,), daemon=True).start()
         if "health_check" in task:
             threading.Thread(target=self.check_health, args=(environment,), daemon=True).start()
+        if "check" in task:
+            threading.Thread(target=self.check, args=(environment,), daemon=True).start()
+
+    def check(self, environment: dict[str, str]) -> None:
+        for status in check_statuses(self.task["check"], environment):
+            with self.lock:
+                if self.killed or self.ended:
+                    return
+                self.findings["check_status"] = status
+                reason = "REASON_TASK_CHECK_STATUS_UPDATED"
+                self.report("TASK_RUNNING", reason=reason, **self.findings)
 
     def check_health(self, environment: dict[str, str]) -> None:
         for verdict in verdicts(self.task["health_check"], environment):
             with self.lock:
                 if self.killed or self.ended:
                     return
+                self.findings["healthy"] = verdict.is_healthy
                 reason = "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED"
-                self.report("TASK_RUNNING", healthy=verdict.is_healthy, reason=reason)
+                self.report("TASK_RUNNING", reason=reason, **self.findings)
                 if verdict.kills_task:
                     self.failed_health_check = True
                     self.kill(grace_period(self.task, DEFAULT_GRACE_SECONDS))
