@@ -118,6 +118,12 @@ class Oldest(TwoAgents):
         self.deploy(1, **PINNED)
         self.assertEqual(len(self.mesos("/maintenance/schedule")["windows"]), 1)
 
+    def test_the_queue_dates_from_the_first_launch(self) -> None:
+        self.deploy(1, instances=1, constraints=[["hostname", "UNIQUE"]])
+        started = self.task()["startedAt"]
+        self.assertEqual(self.marathon(APP_PATH, "PUT", {"instances": 3})[0], 200)
+        self.assertLess(self.wait_for_reasons(UnfulfilledConstraint=2)["since"], started)
+
     def test_a_killed_pod_instance_is_replaced_by_another(self) -> None:
         self.create_pod()
         old = self.pod_instance()
@@ -137,6 +143,11 @@ class Oldest(TwoAgents):
 
 class Newest(TwoAgents):
     version = "2.2.1"
+
+    def setUp(self) -> None:
+        """Marathon remembers an app's refusals even after its deletion."""
+        self.control("restart", "marathon")
+        super().setUp()
 
     def test_definitions_get_defaults_and_lose_empty_lists(self) -> None:
         self.deploy(None, instances=0)
@@ -183,7 +194,9 @@ class Newest(TwoAgents):
                 self.deploy(None, instances=1, cmd=cmd, healthChecks=[check])
                 self.task()
                 time.sleep(2.5)
-                self.assertEqual(self.task()["healthCheckResults"], [])
+                results = self.task()["healthCheckResults"]
+                ignored = [] if check["protocol"] not in ("HTTP", "TCP") else [(False, 0)]
+                self.assertEqual([(r["alive"], r["consecutiveFailures"]) for r in results], ignored)
                 self.assertTrue(self.app()["deployments"])
                 self.set_healthy(True)
                 self.running(1)
@@ -266,6 +279,89 @@ class Newest(TwoAgents):
         steps = entry["processedOffersSummary"]["rejectSummaryLastOffers"]
         self.assertEqual([one["processed"] for one in steps], [2, 2, 1, 1, 1, 1, 0, 0, 0, 0])
 
+    def test_refusals_outlive_launches_and_versions(self) -> None:
+        self.deploy(None, instances=1, mem=10**8)
+        self.wait_for_reasons(InsufficientMemory=2)
+        self.assertEqual(self.marathon(f"{APP_PATH}?force=true", "PUT", {"mem": 16})[0], 200)
+        (old,) = self.running(1)
+        for agent_id in self.active_agents().values():
+            self.operate("DEACTIVATE_AGENT", agent_id)
+            self.addCleanup(self.operate, "REACTIVATE_AGENT", agent_id)
+        self.assertEqual(self.marathon(f"{APP_PATH}/tasks/{old}", "DELETE")[0], 200)
+        entry = self.wait_for_reasons(InsufficientMemory=2)
+        summary = entry["processedOffersSummary"]
+        self.assertLess(summary["lastUnusedOfferAt"], summary["lastUsedOfferAt"])
+        self.assertLess(summary["lastUsedOfferAt"], entry["since"])
+
+    def test_a_wipe_makes_a_new_instance_with_a_grace_period(self) -> None:
+        self.set_healthy(True)
+        check = HTTP | {"intervalSeconds": 3, "maxConsecutiveFailures": 1}
+        (first,) = self.deploy(1, **SERVER, healthChecks=[check])
+        self.assertEqual(self.marathon(f"{APP_PATH}/tasks/{first}", "DELETE")[0], 200)
+        second = self.task(other_than=first)["id"]
+        status, body = self.marathon(f"{APP_PATH}/tasks/{first}?wipe=true", "DELETE")
+        self.assertEqual((status, body["task"]["id"]), (200, second))
+        self.set_healthy(False)
+        self.assertNotIn(second, [one["id"] for one in self.app()["tasks"]])
+        new = self.task()["id"]
+        self.assertNotEqual(new.split(".")[1], first.split(".")[1])
+        time.sleep(10)
+        (result,) = self.task()["healthCheckResults"]
+        self.assertEqual((self.task()["id"], result["consecutiveFailures"]), (new, 0))
+
+    def test_an_update_does_not_replace_a_wiped_instance_of_its_own(self) -> None:
+        (old,) = self.deploy(1, **SERVER)
+        self.assertEqual(self.marathon(APP_PATH, "PUT", {"healthChecks": [HTTP]})[0], 200)
+        new = self.task(other_than=old)["id"]
+        self.assertEqual(self.marathon(f"{APP_PATH}/tasks/{new}?wipe=true", "DELETE")[0], 200)
+        time.sleep(8)  # longer than a revival takes
+        self.assertEqual([one["id"] for one in self.app()["tasks"]], [old])
+        self.assertEqual(self.marathon(f"{APP_PATH}/tasks/{old}", "DELETE")[0], 200)
+        self.assertEqual(self.task(other_than=old)["version"], self.app()["version"])
+
+    def test_a_task_keeps_the_version_that_added_its_instance(self) -> None:
+        (first,) = self.deploy(1, instances=1)
+        created = self.app()["version"]
+        scaled = self.marathon(APP_PATH, "PUT", {"instances": 2})[1]["version"]
+        tasks = self.running(2)
+        self.assertEqual(self.marathon(f"{APP_PATH}/tasks/{first}", "DELETE")[0], 200)
+        self.replaced(tasks, {first})
+        self.assertEqual({one["version"] for one in self.app()["tasks"]}, {created, scaled})
+        restarted = self.marathon(f"{APP_PATH}/restart", "POST")[1]["version"]
+        for version, instances in ((created, 1), (scaled, 2), (restarted, 2)):
+            app = self.marathon(f"{APP_PATH}/versions/{version}")[1]
+            self.assertEqual((app["version"], app["instances"]), (version, instances))
+            info = {"lastScalingAt": version, "lastConfigChangeAt": created}
+            self.assertEqual(app["versionInfo"], info)
+        self.assertEqual(self.marathon(f"{APP_PATH}/versions/2000-01-01T00:00:00.000Z")[0], 404)
+
+    def test_an_instance_with_a_volume_shows_the_health_of_its_earlier_version(self) -> None:
+        self.set_healthy(True)
+        check = TIMING | {"protocol": "COMMAND", "command": {"value": f"test -e {FLAG}"}}
+        (old,) = self.deploy(1, **RESIDENT, healthChecks=[check])
+        failing = check | {"command": {"value": "false"}}
+        self.assertEqual(self.marathon(APP_PATH, "PUT", {"healthChecks": [failing]})[0], 200)
+        new = self.task(other_than=old)
+        self.assertEqual([one["alive"] for one in new["healthCheckResults"]], [True])
+        self.assertTrue(self.app()["deployments"])
+
+    def test_an_app_has_the_role_of_its_top_level_group(self) -> None:
+        public = APP | {"role": "slave_public"}
+        self.assertEqual(self.marathon("/v2/apps", "POST", public)[0], 422)
+        self.deploy(1, instances=1)
+        (task,) = self.subscribed()["marathon"]["tasks"]
+        self.assertEqual({task["role"], self.app()["role"], self.task()["role"]}, {"test"})
+        self.assertTrue(self.marathon("/v2/groups/test")[1]["enforceRole"])
+
+    def test_a_start_renews_the_delay_after_a_failure(self) -> None:
+        (first,) = self.deploy(1, instances=1, backoffSeconds=8)
+        os.kill(self.sleepers()[self.task()["host"]][0], signal.SIGKILL)
+        second = self.task(other_than=first)["id"]
+        self.assertEqual(self.marathon(f"{APP_PATH}/tasks/{second}", "DELETE")[0], 200)
+        self.task("TASK_KILLED")
+        (entry,) = self.marathon("/v2/queue")[1]["queue"]
+        self.assertFalse(entry["delay"]["overdue"])
+
     def test_constraints_on_attributes(self) -> None:
         for constraint, host in (
             (["rack", "MAX_PER", "2"], world.AGENT),
@@ -324,7 +420,11 @@ class Newest(TwoAgents):
         self.assertEqual((status, body["instanceId"]), (200, old["id"]))
         self.assertEqual(self.pod_instance(other_than=task_id)["id"], old["id"])
         self.assertEqual(self.marathon(f"{POD_PATH}::status")[1]["status"], "STABLE")
-        self.assertEqual(self.marathon(POD_PATH, "DELETE")[0], 202)
+        self.assertEqual(self.marathon(old["specReference"])[1]["id"], POD["id"])
+        path = f"{POD_PATH}::instances/{old['id']}?wipe=true"
+        self.assertEqual(self.marathon(path, "DELETE")[0], 200)
+        self.assertNotEqual(self.pod_instance()["id"], old["id"])
+        self.assertEqual(self.marathon(f"{POD_PATH}?force=true", "DELETE")[0], 202)
         self.assertEqual(self.marathon(f"{POD_PATH}::status")[0], 404)
 
     def test_an_unreachable_task_is_replaced_and_expunged_on_time(self) -> None:

@@ -11,7 +11,7 @@ import world
 from clusters import APP
 from test_frameworks import APP_PATH
 
-VOLUMES = "/var/lib/mesos/slave/volumes/roles/slave_public"
+VOLUMES = "/var/lib/mesos/slave/volumes/roles"
 VOLUME = {"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}
 RESIDENT = {
     "instances": 1,
@@ -22,6 +22,7 @@ RESIDENT = {
 
 class OneAgent(test_frameworks.Frameworks):
     version = "1.11.13"
+    role = "slave_public"
 
     @classmethod
     def setUpClass(cls):
@@ -42,13 +43,13 @@ class OneAgent(test_frameworks.Frameworks):
 
     def reserved(self):
         (agent,) = self.mesos("/slaves")["slaves"]
-        return agent["reserved_resources_full"].get("slave_public", [])
+        return agent["reserved_resources_full"].get(self.role, [])
 
     def directories(self):
-        return self.agent.run("ls", VOLUMES).stdout.split()
+        return self.agent.run("ls", f"{VOLUMES}/{self.role}").stdout.split()
 
     def wait_for_writers(self, volume_id, tasks):
-        path = f"{VOLUMES}/{volume_id}/tasks"
+        path = f"{VOLUMES}/{self.role}/{volume_id}/tasks"
         world.wait_for(tasks, lambda: self.agent.run("cat", path).stdout.split() == tasks)
 
 
@@ -66,7 +67,7 @@ class Volumes(OneAgent):
                 {one["key"]: one["value"] for one in labels},
                 {
                     "marathon_framework_id": self.subscribed()["marathon"]["id"],
-                    "marathon_task_id": instance,
+                    "marathon_task_id": instance.removesuffix("._app"),
                 },
             )
         self.wait_for_writers(volume_id, [first])
@@ -151,6 +152,20 @@ class Volumes(OneAgent):
 
 class VolumesOnNewestMesos(Volumes):
     version = "2.2.1"
+    role = "test"
+
+    def test_a_wiped_task_closes_its_data_before_they_are_erased(self):
+        self.addCleanup(world.wait_for, "no volume", lambda: not self.reserved())
+        slow = {"cmd": f"trap '' TERM; {RESIDENT['cmd']}", "taskKillGracePeriodSeconds": 4}
+        (old,) = self.deploy(1, **RESIDENT | slow)
+        self.assertRegex(old, r"^test_app\.instance-[-0-9a-f]{36}\._app\.1$")
+        (volume_id,) = self.directories()
+        self.wait_for_writers(volume_id, [old])
+        self.assertEqual(self.marathon(f"{APP_PATH}/tasks/{old}?wipe=true", "DELETE")[0], 200)
+        self.assertNotIn(old, [one["id"] for one in self.marathon("/v2/tasks")[1]["tasks"]])
+        self.assertTrue(self.sleepers()[world.AGENT] and volume_id in self.directories())
+        world.wait_for("the wipe", lambda: volume_id not in self.directories())
+        self.assertNotIn(old, self.running(1))
 
 
 class GoneAgent(OneAgent):

@@ -3,23 +3,23 @@
 import math
 import re
 import time
+from collections import Counter
 from typing import NamedTuple, NotRequired, TypedDict
 
 from .. import node, zookeeper
 from . import constraints, health_checks, volumes
 from .constraints import Placement
 from .driver import Json
-from .health import HealthMonitor
+from .health import Health, HealthMonitor
 from .launch_queue import OfferStatistics
 from .offers import Allocation, Offer, TaskSpec
 from .readiness import ReadinessMonitor
-from .scheduler import FINISHED, RUNNING, STAGING, UNREACHABLE, Scheduler, Task
+from .scheduler import FINISHED, RUNNING, STAGING, STARTING, UNREACHABLE, Scheduler, Task
 from .service import ApiError, invalid, timestamp, validate_run, with_defaults
-from .task_ids import instance_of, next_launch
+from .task_ids import instance_of, next_launch, resident_task_id
 
 KEPT_VERSIONS = 10
 GONE, GONE_BY_OPERATOR = "TASK_GONE", "TASK_GONE_BY_OPERATOR"
-BACKOFF_STATES = (FINISHED, "TASK_FAILED", "TASK_ERROR")
 # TaskFailure.isFailureState, so neither a drain nor an unreachable agent leaves a lastTaskFailure.
 FAILURE_STATES = (
     "TASK_FAILED",
@@ -30,7 +30,7 @@ FAILURE_STATES = (
     GONE,
     GONE_BY_OPERATOR,
 )
-VIABLE_SECONDS = 60  # a task that ran this long resets the backoff
+BACKOFF_STATES = {FINISHED, *FAILURE_STATES} - {"TASK_UNKNOWN"}  # NotifyRateLimiterStep
 RESERVATION_SECONDS = 60  # for a new reservation to be offered; Marathon waits 20 s
 CLEAN_UP_SECONDS = 60  # how long offers are searched for leftover reservations
 # Marathon returns these, and ignores them in a new app.
@@ -82,8 +82,8 @@ DEFAULTS: Json = {
 class App(TypedDict):
     spec: Json
     version: str
-    config_version: str  # of the last change other than scaling
-    versions: dict[str, Json]  # newest first
+    config_version: str  # of the last change other than scaling; older tasks are outdated
+    versions: dict[str, Json]  # newest first, each with its versionInfo
     last_failure: NotRequired[Json]
     pod: NotRequired[Json]  # the definition from which `spec` was derived
 
@@ -91,6 +91,21 @@ class App(TypedDict):
 class Backoff(NamedTuple):
     seconds: float = 0
     until: float = 0
+
+
+class Wait(NamedTuple):
+    config_version: str
+    since: float
+
+
+def version_info(app: App) -> Json:
+    derived = {"lastScalingAt": app["version"], "lastConfigChangeAt": app["config_version"]}
+    return dict(app["versions"][app["version"]].get("versionInfo", derived))
+
+
+def is_current(app: App, version: str) -> bool:
+    """Scaling makes a new version, which only the tasks that it adds have."""
+    return version >= app["config_version"]
 
 
 def parse_id(given: str) -> str:
@@ -135,7 +150,10 @@ def parse_app(given: Json) -> Json:
 
 class AppScheduler(Scheduler):
     def __init__(self, session: zookeeper.Session, info: Json, version: str) -> None:
-        super().__init__(session, info)
+        branch = tuple(map(int, version.split(".")[:2]))
+        self.has_roles = branch >= (1, 9)
+        roles = {"roles": [volumes.ROLE]} if self.has_roles else {"role": volumes.ROLE}
+        super().__init__(session, info | roles, branch)
         # Marathon 1.7 dropped UnreachableReservedOfferMonitor (MARATHON-8272).
         self._monitors_offers = version.startswith("1.6.")
         # Marathon 1.8 dropped the condition Reserved, and learned to abandon a reservation
@@ -145,9 +163,6 @@ class AppScheduler(Scheduler):
         self.relaunches = not version.startswith(("1.6.", "1.7."))
         # maintenance_mode is on by default from 1.7, and DC/OS 1.11 does not enable it.
         self._heeds_maintenance = not version.startswith("1.6.")
-        # The API names the role of tasks, pods and queue entries from 1.9 on.
-        has_roles = not version.startswith(("1.6.", "1.7.", "1.8."))
-        self.role_field: Json = {"role": volumes.ROLE} if has_roles else {}
         self.apps: dict[str, App] = self.state.setdefault("apps", {})  # and pods
         self.deployments: dict[str, Json] = self.state.setdefault("deployments", {})  # by app id
         self.groups: dict[str, Json] = self.state.setdefault("groups", {})  # the posted ones
@@ -157,11 +172,43 @@ class AppScheduler(Scheduler):
         # The last tasks of the instances without volumes that wait for a relaunch.
         self._ended: list[Task] = self.state.setdefault("ended", [])
         self._unmatched: set[str] = set()  # the apps that the present offer does not serve
-        self.queue: dict[str, OfferStatistics] = {}
+        self.queue: dict[str, Wait] = {}
+        # They last as long as the app's TaskLauncherActor, which nothing stops from 1.8 on.
+        self.statistics: dict[str, OfferStatistics] = {}
+        self._withheld: Counter[str] = Counter()  # wiped instances, by the app that is deployed
         self.readiness = ReadinessMonitor(self)
         self.health = HealthMonitor(self)
         for task in self.tasks.values():
             self.health.record_status(task)
+        if self.has_roles:
+            self._info["roles"] = sorted({volumes.ROLE, *map(self._role_of, self.apps)})
+
+    def _role_of(self, app_id: str) -> str:
+        role = self.apps[app_id]["spec"].get("role") if self.has_roles else None
+        return role or volumes.ROLE
+
+    def role_field(self, app_id: str) -> Json:
+        return {"role": self._role_of(app_id)} if self.has_roles else {}
+
+    def enforces_role(self, group_id: str) -> bool:
+        """DC/OS sets new_group_enforce_role to `top`. A group from before 1.9 enforces none."""
+        apps = (app for app_id, app in self.apps.items() if app_id.startswith(f"{group_id}/"))
+        is_new = all("role" in app["spec"] for app in apps)
+        return bool(self.groups.get(group_id, {}).get("enforceRole", is_new))
+
+    def _with_role(self, spec: Json) -> Json:
+        """As RoleSettings.forService."""
+        group, is_nested, _ = spec["id"][1:].partition("/")
+        valid = [volumes.ROLE]
+        if is_nested:
+            valid = [group] if self.enforces_role(f"/{group}") else [*valid, group]
+        if spec["id"] in self.apps:
+            valid.append(self._role_of(spec["id"]))
+        else:
+            spec = {"role": valid[0]} | spec
+        if spec.get("role", valid[0]) not in valid:
+            raise invalid("/role", f"expected one of: [{', '.join(valid)}]")
+        return spec
 
     def put(
         self, spec: Json, *, force: bool, restart: bool = False, pod: Json | None = None
@@ -170,24 +217,34 @@ class AppScheduler(Scheduler):
         old = self.apps.get(spec["id"])
         if old and "pod" in old:
             raise invalid("/id", "a pod has this id")
+        if self.has_roles:
+            spec = self._with_role(spec)
         if old:
             volumes.validate_update(old["spec"], spec)
         action, config_version = "RestartApplication" if old else "StartApplication", None
-        if old and not restart and old["spec"] | {"instances": spec["instances"]} == spec:
-            action, config_version = "ScaleApplication", old["config_version"]
+        changed_at = None
+        if old and old["spec"] | {"instances": spec["instances"]} == spec:
+            # GroupVersioningUtil counts a restart as scaling, although it replaces the tasks.
+            changed_at = version_info(old)["lastConfigChangeAt"]
+            if not restart:
+                action, config_version = "ScaleApplication", old["config_version"]
         deployment = self._deploy(spec["id"], action, force, is_pod=pod is not None)
         version = deployment["version"]
-        versions = {version: spec} | (old["versions"] if old else {})
+        info = {"lastScalingAt": version, "lastConfigChangeAt": changed_at or version}
+        versions = {version: spec | {"versionInfo": info}} | (old["versions"] if old else {})
+        kept = {*list(versions)[:KEPT_VERSIONS], *(t["version"] for t in self.tasks.values())}
         self.apps[spec["id"]] = App(
             spec=spec,
             version=version,
             config_version=config_version or version,
-            versions=dict(list(versions.items())[:KEPT_VERSIONS]),
+            versions={key: one for key, one in versions.items() if key in kept},
         )
         if old and "last_failure" in old:
             self.apps[spec["id"]]["last_failure"] = old["last_failure"]
         if pod:
             self.apps[spec["id"]]["pod"] = pod
+        if self.has_roles:
+            self.add_role(self._role_of(spec["id"]))
         return deployment
 
     def delete(self, app_id: str, *, force: bool) -> Json:
@@ -195,6 +252,8 @@ class AppScheduler(Scheduler):
             app_id, "StopApplication", force, is_pod="pod" in self.apps[app_id]
         )
         del self.apps[app_id]
+        if not self.relaunches:
+            self.statistics.pop(app_id, None)
         for instance_id in self._instances_of(app_id):
             self.forget(instance_id)
         return deployment
@@ -205,7 +264,17 @@ class AppScheduler(Scheduler):
             self.expect_leftovers()
 
     def wipe(self, task: Task) -> None:
-        """As TaskKiller, expunges the instance without waiting for its agent to answer."""
+        """As TaskKiller, expunges the instance without waiting for its agent to answer.
+
+        TaskReplaceActor replaces one of its own instances only when an outdated one next ends.
+        """
+        app_id = task["owner"]
+        steps = self.deployments.get(app_id, {}).get("currentActions", [])
+        if not is_current(self.apps[app_id], task["version"]):
+            del self._withheld[app_id]
+        elif self.relaunches and any(one["action"] == "RestartApplication" for one in steps):
+            self._withheld[app_id] += 1
+        self._revival.changes += 3  # its goal, its removal, and the new instance
         if self.tasks.pop(task["id"], None):
             self.kill(task)
         self.forget(instance_of(task))
@@ -224,9 +293,9 @@ class AppScheduler(Scheduler):
         elif instance_of(task) not in self.instances:
             del self.tasks[task["id"]]
 
-    def kill_unhealthy(self, task: Task, cause: str) -> None:
-        message = f"Task was killed since health check failed. Reason: {cause}"
-        self._record_failure(task, "TASK_KILLED", message)
+    def kill_unhealthy(self, task: Task, health: Health) -> None:
+        message = f"Task was killed since health check failed. Reason: {health.last_failure_cause}"
+        self._record_failure(task, "TASK_KILLED", message, health.last_failure)
         self.replace(task)
 
     def spec_of(self, task: Task) -> Json | None:
@@ -240,6 +309,11 @@ class AppScheduler(Scheduler):
     def _reservations_of(self, app_id: str) -> dict[str, volumes.Instance]:
         return {key: one for key, one in self._instances_of(app_id).items() if one["volume_ids"]}
 
+    def _version_of(self, instance: volumes.Instance) -> str:
+        """That of its next task."""
+        app, version = self.apps[instance["owner"]], instance.get("version", "")
+        return version if is_current(app, version) else app["version"]
+
     def listed_tasks(self, app_id: str) -> list[Task]:
         """What the API shows: the active tasks, and the last of each instance that has none."""
         tasks = self.tasks_of(app_id) + [one for one in self._ended if one["owner"] == app_id]
@@ -249,11 +323,10 @@ class AppScheduler(Scheduler):
             state = instance["last_state"] if self._abandons_reservations else STAGING
             if instance_id in busy or state is None:
                 continue
-            launches = instance["launches"]
             idle = Task(
-                id=f"{instance_id}.{launches}" if launches else instance_id,
+                id=resident_task_id(instance_id, instance["launches"]),
                 owner=app_id,
-                version=self.apps[app_id]["config_version"],
+                version=self._version_of(instance),
                 agent_id=instance["agent_id"],
                 host=instance["host"],
                 ports=[],
@@ -275,19 +348,22 @@ class AppScheduler(Scheduler):
 
     def _deploy(self, app_id: str, action: str, force: bool, *, is_pod: bool) -> Json:
         self.check_unlocked(app_id, force)
-        step = {"action": action, "app": app_id}
+        actions = [action, "ScaleApplication"] if action == "StartApplication" else [action]
+        steps = [{"action": one, "app": app_id} for one in actions]
         if is_pod:
-            step = {"action": action.replace("Application", "Pod"), "pod": app_id}
-        self.backoffs.pop(app_id, None)
+            steps = [{"action": a.replace("Application", "Pod"), "pod": app_id} for a in actions]
+        del self._withheld[app_id]
+        if action != "ScaleApplication":
+            self.backoffs.pop(app_id, None)
         self.deployments[app_id] = {
             "id": node.new_id(),
             "version": timestamp(time.time()),
             "affectedApps": [] if is_pod else [app_id],
             "affectedPods": [app_id] if is_pod else [],
-            "steps": [{"actions": [step]}],
-            "currentActions": [step],
-            "currentStep": 1,
-            "totalSteps": 1,
+            "steps": [{"actions": [step]} for step in steps],
+            "currentActions": steps[-1:],
+            "currentStep": len(steps),
+            "totalSteps": len(steps),
         }
         return self.deployments[app_id]
 
@@ -296,7 +372,7 @@ class AppScheduler(Scheduler):
         return [
             task
             for task in self.tasks_of(app["spec"]["id"])
-            if task["version"] == app["config_version"]
+            if is_current(app, task["version"])
             and (not task["killed"] or task.get("keeps_place"))
             and not self._is_inactive(task)
         ]
@@ -312,7 +388,13 @@ class AppScheduler(Scheduler):
         return self._unreachable_deadline(task, "inactiveAfterSeconds") <= time.time()
 
     def missing_instances(self, app: App) -> int:
-        return max(0, int(app["spec"]["instances"]) - len(self.current_tasks(app)))
+        withheld = self._withheld[app["spec"]["id"]] if app["spec"]["id"] in self.deployments else 0
+        return max(0, int(app["spec"]["instances"]) - len(self.current_tasks(app)) - withheld)
+
+    def queued_instances(self, app: App) -> int:
+        """From 1.8 on, LaunchStats also counts those whose task has no status yet."""
+        staging = sum(task["state"] == STAGING for task in self.current_tasks(app))
+        return self.missing_instances(app) + (staging if self.relaunches else 0)
 
     def pending(self) -> list[TaskSpec]:
         specs = []
@@ -326,8 +408,8 @@ class AppScheduler(Scheduler):
                 id_prefix="_".join(parts),
                 name=".".join(reversed(parts)),
                 run=spec,
-                env={"MARATHON_APP_ID": app_id, "MARATHON_APP_VERSION": app["version"]},
-                version=app["config_version"],
+                env={"MARATHON_APP_ID": app_id},
+                version=app["version"],
                 ports=ports if spec["requirePorts"] else [0] * len(ports),
                 roles=spec["acceptedResourceRoles"],
             )
@@ -337,8 +419,7 @@ class AppScheduler(Scheduler):
 
     def new_task_id(self, spec: TaskSpec) -> str:
         for task in self._ended:
-            if (task["owner"], task["version"]) == (spec.owner, spec.version):
-                self._ended.remove(task)
+            if task["owner"] == spec.owner:
                 return next_launch(task["id"])
         pod = self.apps[spec.owner].get("pod")
         if not pod and not self.relaunches:
@@ -348,7 +429,13 @@ class AppScheduler(Scheduler):
         return f"{spec.id_prefix}.instance-{node.new_id()}.{container}{launch}"
 
     def launch(self, task_id: str, spec: TaskSpec, offer: Offer, allocation: Allocation) -> Json:
-        spec = spec._replace(health_check=health_checks.for_mesos(spec.run, allocation.ports))
+        if ended := next((one for one in self._ended if next_launch(one["id"]) == task_id), None):
+            self._ended.remove(ended)
+            spec = spec._replace(version=ended["version"])
+        spec = spec._replace(
+            env=spec.env | {"MARATHON_APP_VERSION": spec.version},
+            health_check=health_checks.for_mesos(spec.run, allocation.ports),
+        )
         if pod := self.apps[spec.owner].get("pod"):
             ports = zip(health_checks.port_names(spec.run), allocation.ports, strict=True)
             env = {f"ENDPOINT_{name}".upper(): str(port) for name, port in ports}
@@ -402,13 +489,13 @@ class AppScheduler(Scheduler):
         return operations
 
     def place(self, spec: TaskSpec, offer: Offer) -> list[Json]:
-        if spec.owner in self._unmatched:
+        if spec.owner in self._unmatched or offer.role not in (None, self._role_of(spec.owner)):
             return []
         if volumes.of_app(spec.run):
             operations = self._launch_on_reservation(spec, offer) or self._reserve(spec, offer)
         else:
             operations = super().place(spec, offer)
-        statistics = self.queue.setdefault(spec.owner, OfferStatistics())
+        statistics = self.statistics.setdefault(spec.owner, OfferStatistics())
         if operations:
             statistics.record_used()
         else:
@@ -447,7 +534,9 @@ class AppScheduler(Scheduler):
             if instance_id not in busy and volumes.ids(resources) == set(instance["volume_ids"]):
                 instance["launches"] += 1
                 instance["agent_id"], instance["last_state"] = offer.agent_id, STAGING
-                task_id = f"{instance_id}.{instance['launches']}"
+                instance["version"] = self._version_of(instance)
+                spec = spec._replace(version=instance["version"])
+                task_id = resident_task_id(instance_id, instance["launches"])
                 return [self.launch(task_id, spec, offer, Allocation(resources, instance["ports"]))]
         return []
 
@@ -469,7 +558,8 @@ class AppScheduler(Scheduler):
         offer.remove(list(mounts.values()))
         instances = self._instances_of(spec.owner).items()
         abandoned = ((key, one["launches"]) for key, one in instances if not one["volume_ids"])
-        instance_id, launches = next(abandoned, (f"{spec.id_prefix}.{node.new_id()}", 0))
+        kind = "instance-" if self.relaunches else ""
+        instance_id, launches = next(abandoned, (f"{spec.id_prefix}.{kind}{node.new_id()}", 0))
         self.instances[instance_id] = volumes.Instance(
             owner=spec.owner,
             host=offer.hostname,
@@ -481,12 +571,26 @@ class AppScheduler(Scheduler):
             launches=launches,
             last_state=None,
         )
-        return volumes.reserve(self.framework_id, instance_id, allocation.resources, wanted, mounts)
+        role = self._role_of(spec.owner)
+        return volumes.reserve(
+            self.framework_id, role, instance_id, allocation.resources, wanted, mounts
+        )
 
     def task_updated(self, task: Task) -> None:
         self.health.record_status(task)
+        app = self.apps.get(task["owner"])
+        is_starting = task["state"] in (STARTING, RUNNING) and not task["started_at"]
+        # RateLimiter.advanceDelay: each start makes an existing delay begin again.
+        if app and is_starting and is_current(app, task["version"]) and (last := self._delay(app)):
+            self.backoffs[task["owner"]] = Backoff(last, time.time() + last)
 
-    def _record_failure(self, task: Task, state: str, message: str) -> None:
+    def _delay(self, app: App) -> float:
+        """RateLimiter forgets a delay that began more than maxLaunchDelaySeconds ago."""
+        seconds, until = self.backoffs.get(app["spec"]["id"], Backoff())
+        is_forgotten = time.time() > until - seconds + app["spec"]["maxLaunchDelaySeconds"]
+        return 0 if is_forgotten else seconds
+
+    def _record_failure(self, task: Task, state: str, message: str, at: float | None) -> None:
         if app := self.apps.get(task["owner"]):
             app["last_failure"] = {
                 "appId": task["owner"],
@@ -495,12 +599,15 @@ class AppScheduler(Scheduler):
                 "message": message,
                 "host": task["host"],
                 "slaveId": task["agent_id"],
-                "timestamp": timestamp(time.time()),
+                "timestamp": timestamp(at or time.time()),
                 "version": task["version"],
             }
 
     def task_ended(self, task: Task, status: Json) -> None:
+        is_stopped = task["killed"] and not task.get("keeps_place")
         if instance := self.instances.get(instance_of(task)):
+            if is_stopped:
+                instance.pop("version", None)
             is_gone = task["state"] in (GONE_BY_OPERATOR, "TASK_LOST")
             instance["last_state"] = GONE if is_gone else task["state"]
             # A task that has ended before its agent is marked gone gets no further update, so its
@@ -508,19 +615,24 @@ class AppScheduler(Scheduler):
             if task["state"] == GONE_BY_OPERATOR and self._abandons_reservations:
                 instance["volume_ids"] = []
         app, now = self.apps.get(task["owner"]), time.time()
-        if app is None or (task["killed"] and not task.get("keeps_place")):
+        is_outdated = app and not is_current(app, task["version"])
+        if is_outdated:
+            del self._withheld[task["owner"]]
+        if app is None or is_stopped:
             return
         if task["state"] in FAILURE_STATES:
-            self._record_failure(task, task["state"], status.get("message", ""))
+            self._record_failure(task, task["state"], status.get("message", ""), now)
+        if is_outdated:
+            return
         is_ephemeral = ".instance-" in task["id"] and not volumes.of_app(app["spec"])
         if self.relaunches and is_ephemeral and task["state"] != UNREACHABLE:
             state = GONE if task["state"] in (GONE_BY_OPERATOR, "TASK_LOST") else task["state"]
             self._ended.append(task | {"state": state, "killed": True})
-        if task["state"] in BACKOFF_STATES and not task["killed"]:
-            spec, last = app["spec"], self.backoffs.get(task["owner"], Backoff()).seconds
-            if now - (task["started_at"] or now) > VIABLE_SECONDS:
-                last = 0
-            seconds = max(spec["backoffSeconds"], last * spec["backoffFactor"])
+        if status.get("reason") == "REASON_AGENT_DRAINING":
+            self.backoffs.pop(task["owner"], None)
+        elif task["state"] in BACKOFF_STATES:
+            spec = app["spec"]
+            seconds = max(spec["backoffSeconds"], self._delay(app) * spec["backoffFactor"])
             seconds = min(seconds, spec["maxLaunchDelaySeconds"])
             self.backoffs[task["owner"]] = Backoff(seconds, now + seconds)
 
@@ -560,17 +672,20 @@ class AppScheduler(Scheduler):
         return deadlines
 
     def _update_queue(self) -> None:
-        missing = {app_id: self.missing_instances(app) for app_id, app in self.apps.items()}
-        self.queue = {
-            app_id: self.queue.get(app_id) or OfferStatistics()
-            for app_id, count in missing.items()
-            if count
-        }
-        kept = []
-        for app_id in self.queue:
-            current = app_id, self.apps[app_id]["config_version"]
-            ended = [one for one in self._ended if (one["owner"], one["version"]) == current]
-            kept += ended[: missing[app_id]]
+        previous, self.queue, kept = self.queue, {}, []
+        for app_id, app in self.apps.items():
+            if not self.queued_instances(app):
+                continue
+            statistics = self.statistics.setdefault(app_id, OfferStatistics())
+            wait = previous.get(app_id)
+            if not wait or wait.config_version != app["config_version"]:
+                # Before 1.8, `since` is the start of the launcher, not of this wait.
+                since = time.time() if self.relaunches else statistics.created_at
+                wait = Wait(app["config_version"], since)
+            self.queue[app_id] = wait
+            ours = (one for one in self._ended if one["owner"] == app_id)
+            ended = [one for one in ours if is_current(app, one["version"])]
+            kept += ended[: self.missing_instances(app)]
         self._ended[:] = kept
 
     def _is_ready(self, task: Task) -> bool:
@@ -587,7 +702,7 @@ class AppScheduler(Scheduler):
         minimum = math.ceil(spec["instances"] * spec["upgradeStrategy"]["minimumHealthCapacity"])
         if volumes.of_app(spec):  # a replacement needs the volume of the task it replaces
             minimum = min(minimum, spec["instances"] - 1)
-        outdated = [task for task in alive if task["version"] != app["config_version"]]
+        outdated = [task for task in alive if not is_current(app, task["version"])]
         spare = sum(task["state"] == RUNNING for task in outdated) - minimum
         spare += sum(map(self._is_ready, current))
         for task in outdated:

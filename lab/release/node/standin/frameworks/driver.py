@@ -84,7 +84,7 @@ class Subscription:
                 with socket.create_connection(self._address, TIMEOUT_SECONDS) as connection:
                     body = json.dumps(call).encode()
                     response, _ = web.ask(connection, PATH, "POST", body, self._headers)
-                if response.status != 202:
+                if response.status not in (200, 202):
                     raise OSError(f"{response.status} {response.body.decode()}")
             except OSError as error:
                 node.log(f"{call['type']} failed: {error}")

@@ -1,7 +1,8 @@
 """Runs Marathon's own health checks, and keeps the results of all kinds in the leader's memory.
 
 The rules are those of HealthCheckActor. It files results under the instance, not the task, so a
-relaunched instance shows those of its previous task until new ones arrive.
+relaunched instance shows those of its previous task until new ones arrive. Each version has its own
+actors, and the API shows an instance's results from all of them.
 """
 
 import threading
@@ -20,6 +21,7 @@ if TYPE_CHECKING:
     from .apps import AppScheduler
 
 FIRST_CHECK_SECONDS = 5
+RECONCILE_SECONDS = 600  # reconciliation_interval, at which the actors of unused versions stop
 
 
 class CheckKey(NamedTuple):
@@ -53,6 +55,11 @@ class Health:
         return {key: value for key, value in view.items() if value is not None}
 
 
+def _keyed(spec: Json, version: str) -> dict[CheckKey, Json]:
+    checks = enumerate(spec["healthChecks"])
+    return {CheckKey(spec["id"], version, index): one for index, one in checks}
+
+
 class HealthMonitor:
     """Its methods are called within a transaction of the scheduler."""
 
@@ -60,18 +67,20 @@ class HealthMonitor:
         self._scheduler = scheduler
         self._results: dict[CheckKey, dict[str, Health]] = {}  # by instance id
         self._due: dict[CheckKey, float] = {}
+        self._active: dict[CheckKey, Json] = {}
+        self._reconciled_at = time.time()
 
     def _checks(self, task: Task) -> dict[CheckKey, Json]:
         spec = self._scheduler.spec_of(task)
-        checks = enumerate(spec["healthChecks"] if spec else [])
-        return {CheckKey(task["owner"], task["version"], index): one for index, one in checks}
+        return _keyed(spec, task["version"]) if spec else {}
 
     def results(self, task: Task) -> list[Health]:
-        found = (self._results.get(key, {}).get(instance_of(task)) for key in self._checks(task))
-        return [one for one in found if one]
+        instance_id = instance_of(task)
+        return [one[instance_id] for one in self._results.values() if instance_id in one]
 
     def passes_all(self, task: Task) -> bool:
-        return sum(one.is_alive for one in self.results(task)) == len(self._checks(task))
+        found = (self._results.get(key, {}).get(instance_of(task)) for key in self._checks(task))
+        return all(one and one.is_alive for one in found)
 
     def record_status(self, task: Task) -> None:
         """Takes the result of Mesos's check from the task's latest status."""
@@ -83,17 +92,15 @@ class HealthMonitor:
 
     def start_due_checks(self) -> list[float]:
         """Returns the times at which the next ones are due."""
-        now = time.time()
-        listed = [
-            t for app_id in self._scheduler.apps for t in self._scheduler.listed_tasks(app_id)
-        ]
-        checks: dict[CheckKey, Json] = {}
-        tasks: dict[CheckKey, list[Task]] = {}
-        for task in listed:
-            for key, check in self._checks(task).items():
-                checks[key] = check
-                tasks.setdefault(key, []).append(task)
-        self._results = {key: self._results.get(key, {}) for key in checks}
+        now, apps = time.time(), self._scheduler.apps
+        if now > self._reconciled_at + RECONCILE_SECONDS:
+            self._active, self._reconciled_at = {}, now
+        checks = {key: one for key, one in self._active.items() if key.app_id in apps}
+        for app_id, app in apps.items():
+            checks |= _keyed(app["spec"], app["version"])
+            for task in self._scheduler.listed_tasks(app_id):
+                checks |= self._checks(task)
+        self._active, self._results = checks, {key: self._results.get(key, {}) for key in checks}
         due = {}
         for key, check in checks.items():
             if check["protocol"] not in MARATHON_PROTOCOLS:
@@ -102,16 +109,16 @@ class HealthMonitor:
             due[key] = self._due.get(key, now + min(interval, FIRST_CHECK_SECONDS))
             if due[key] <= now:
                 due[key] = now + interval
-                self._start_round(key, check, tasks[key])
+                self._start_round(key, check)
         self._due = due
         return list(due.values())
 
-    def _start_round(self, key: CheckKey, check: Json, tasks: list[Task]) -> None:
-        active = {instance_of(task) for task in tasks if task["id"] in self._scheduler.tasks}
-        for instance_id in self._results[key].keys() - active:
+    def _start_round(self, key: CheckKey, check: Json) -> None:
+        tasks = self._scheduler.tasks_of(key.app_id)
+        for instance_id in self._results[key].keys() - set(map(instance_of, tasks)):
             del self._results[key][instance_id]
         for task in tasks:
-            if task["state"] == RUNNING:
+            if (task["state"], task["version"]) == (RUNNING, key.version):
                 threading.Thread(target=self._probe, args=(key, check, task), daemon=True).start()
 
     def _probe(self, key: CheckKey, check: Json, task: Task) -> None:
@@ -123,7 +130,8 @@ class HealthMonitor:
 
     def _record(self, key: CheckKey, check: Json, task: Task, failure: str | None) -> None:
         results, now = self._results.setdefault(key, {}), time.time()
-        health = results.get(instance_of(task), Health())
+        # Even a failure that is ignored leaves a result, which is not alive.
+        health = results.setdefault(instance_of(task), Health())
         if failure is None:
             health.first_success = health.first_success or now
             health.last_success, health.consecutive_failures = now, 0
@@ -133,7 +141,6 @@ class HealthMonitor:
                 return
             # The count excludes this failure, so the kill comes one later than the name says.
             if 0 < check["maxConsecutiveFailures"] <= health.consecutive_failures:
-                self._scheduler.kill_unhealthy(task, health.last_failure_cause or "")
+                self._scheduler.kill_unhealthy(task, health)
             health.last_failure, health.last_failure_cause = now, failure
             health.consecutive_failures += 1
-        results[instance_of(task)] = health

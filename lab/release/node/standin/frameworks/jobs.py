@@ -91,7 +91,7 @@ def parse_schedule(given: Json) -> Json:
 
 class JobScheduler(Scheduler):
     def __init__(self, session: zookeeper.Session, info: Json) -> None:
-        super().__init__(session, info)
+        super().__init__(session, info, (1, 7))
         self.jobs: dict[str, Job] = self.state.setdefault("jobs", {})
         self.runs: dict[str, Run] = self.state.setdefault("runs", {})  # the active ones
         self._due: dict[tuple[str, str, str], float] = {}  # by job, schedule and cron expression

@@ -23,7 +23,7 @@ REASONS = (
 
 class OfferStatistics:
     def __init__(self) -> None:
-        self.since = time.time()
+        self.created_at = time.time()
         self._processed = 0
         self._declined: Counter[str] = Counter()
         self._last_reasons: dict[str, str] = {}  # by agent id; a used offer does not clear one

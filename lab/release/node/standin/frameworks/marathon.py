@@ -5,7 +5,7 @@ import time
 from posixpath import dirname
 
 from .. import mesos, node, web, zookeeper
-from .apps import App, AppScheduler, Backoff, parse_app, parse_id
+from .apps import App, AppScheduler, Backoff, parse_app, parse_id, version_info
 from .driver import Json
 from .pod_api import POD_PATH, pod_view, route_pod
 from .scheduler import FAILOVER_SECONDS, RUNNING, STAGING, Task
@@ -60,6 +60,7 @@ def task_view(scheduler: AppScheduler, task: Task) -> Json:
         "host": task["host"],
         "ipAddresses": [{"ipAddress": task["host"], "protocol": "IPv4"}],
         "ports": [],
+        "servicePorts": [],
         "healthCheckResults": [one.view(task) for one in scheduler.health.results(task)],
         "localVolumes": [volume_view(task["owner"], one) for one in volume_ids],
     }
@@ -67,7 +68,9 @@ def task_view(scheduler: AppScheduler, task: Task) -> Json:
         view |= {"version": task["version"], "stagedAt": timestamp(task["staged_at"])}
         view |= {"startedAt": timestamp(task["started_at"])} if task["started_at"] else {}
         view["ports"] = task["ports"]
-    return view | scheduler.role_field
+        if task["state"] == STAGING:  # the addresses come with a status
+            view["ipAddresses"] = []
+    return view | scheduler.role_field(task["owner"])
 
 
 def task_views(scheduler: AppScheduler, tasks: list[Task]) -> list[Json]:
@@ -92,14 +95,15 @@ def list_tasks(scheduler: AppScheduler, query: dict[str, list[str]]) -> list[Jso
     return task_views(scheduler, tasks)
 
 
-def definition_view(app: App) -> Json:
+def definition_view(scheduler: AppScheduler, app: App, version: str | None = None) -> Json:
+    version = version or app["version"]
     shown = {
         key: value
-        for key, value in app["spec"].items()
+        for key, value in app["versions"][version].items()
         if value or (value is not None and key not in OMITTED_IF_EMPTY)
     }
-    changes = {"lastScalingAt": app["version"], "lastConfigChangeAt": app["config_version"]}
-    return shown | {"version": app["version"], "versionInfo": changes}
+    implied = {"version": version, "versionInfo": version_info(app)}
+    return implied | scheduler.role_field(shown["id"]) | shown
 
 
 def app_view(scheduler: AppScheduler, app: App, *embeds: str) -> Json:
@@ -107,7 +111,7 @@ def app_view(scheduler: AppScheduler, app: App, *embeds: str) -> Json:
     states = [task["state"] for task in tasks]
     alive = [[one.is_alive for one in scheduler.health.results(task)] for task in tasks]
     deployment = scheduler.deployments.get(app["spec"]["id"])
-    view = definition_view(app) | {
+    view = definition_view(scheduler, app) | {
         "tasksStaged": states.count(STAGING),
         "tasksRunning": states.count(RUNNING),
         "tasksHealthy": sum(all(results) for results in alive if results),
@@ -156,6 +160,8 @@ def group_view(scheduler: AppScheduler, group_id: str, embeds: list[str]) -> Jso
     groups = [one for one in sorted(ids - {"/"}) if dirname(one) == group_id]
     versions = [one["version"] for one in scheduler.apps.values()]
     view: Json = {"id": group_id, "dependencies": [], "version": max([timestamp(0), *versions])}
+    if scheduler.has_roles and group_id != "/" and dirname(group_id) == "/":
+        view["enforceRole"] = scheduler.enforces_role(group_id)
     members: Json = {
         "apps": [app_view(scheduler, app) for app in apps if "pod" not in app],
         "groups": [group_view(scheduler, one, embeds) for one in groups],
@@ -184,17 +190,18 @@ def create_group(scheduler: AppScheduler, request: web.Message) -> web.Message:
 
 def queue_view(scheduler: AppScheduler) -> list[Json]:
     queue = []
-    for app_id, statistics in scheduler.queue.items():
+    for app_id, wait in scheduler.queue.items():
         app = scheduler.apps[app_id]
-        left = max(0, scheduler.backoffs.get(app_id, Backoff()).until - time.time())
-        entry = {"pod": pod_view(scheduler, app)} if "pod" in app else {"app": definition_view(app)}
+        left = int(scheduler.backoffs.get(app_id, Backoff()).until - time.time())
+        view = pod_view(scheduler, app) if "pod" in app else definition_view(scheduler, app)
+        entry = {"pod" if "pod" in app else "app": view}
         progress = {
-            "count": scheduler.missing_instances(app),
-            "since": timestamp(statistics.since),
-            "delay": {"timeLeftSeconds": int(left), "overdue": not left},
-            "processedOffersSummary": statistics.summary(),
+            "count": scheduler.queued_instances(app),
+            "since": timestamp(wait.since),
+            "delay": {"timeLeftSeconds": max(0, left), "overdue": left < 0},
+            "processedOffersSummary": scheduler.statistics[app_id].summary(),
         }
-        queue.append(entry | progress | scheduler.role_field)
+        queue.append(entry | progress | scheduler.role_field(app_id))
     return queue
 
 
@@ -293,8 +300,10 @@ def route_app(scheduler: AppScheduler, request: web.Message, path: re.Match[str]
             return deployment_result(scheduler.put(app["spec"], force=force, restart=True))
         case "GET", "versions" if item is None:
             return json_response({"versions": list(app["versions"])})
-        case "GET", "versions" if item in app["versions"]:
-            return json_response(app["versions"][item] | {"version": item})
+        case "GET", "versions":
+            if item not in app["versions"]:
+                raise ApiError(404, f"App '{app_id}' does not exist in version {item}")
+            return json_response(definition_view(scheduler, app, item))
         case "GET", "tasks" if item is None:
             return json_response({"tasks": task_views(scheduler, tasks)})
         case "DELETE", "tasks" if item is None:
@@ -316,7 +325,7 @@ class Marathon(Service[AppScheduler]):
         return str(self.settings["components"]["marathon"])
 
     def make_scheduler(self, session: zookeeper.Session, info: Json) -> AppScheduler:
-        identity = {"name": "marathon", "role": ROLE, "principal": PRINCIPAL}
+        identity = {"name": "marathon", "principal": PRINCIPAL}
         return AppScheduler(session, info | identity, self.version)
 
     def no_leader(self) -> web.Message:

@@ -42,6 +42,7 @@ class Offer:
         self.id: Json = offer["id"]
         self.agent_id: str = offer["agent_id"]["value"]
         self.hostname: str = offer["hostname"]
+        self.role: str | None = offer.get("allocation_info", {}).get("role")  # with MULTI_ROLE
         self.attributes = _attributes(offer)
         self._unavailability: Json | None = offer.get("unavailability")
         self._resources: list[Json] = offer.get("resources", [])

@@ -12,12 +12,12 @@ from .scheduler import KILLING, RUNNING, STAGING, STARTING, UNREACHABLE, Task
 from .service import ApiError, flag, invalid, json_body, json_response, timestamp
 from .task_ids import instance_of
 
-POD_PATH = re.compile(r"/v2/pods/*([^:]*?)/?(?:::(status|instances)(?:/([^/]+))?)?")
+POD_PATH = re.compile(r"/v2/pods/*([^:]*?)/?(?:::(status|instances|versions)(?:/([^/]+))?)?")
 INSTANCE_ID = re.compile(r".+\.(instance|marathon)-[^.]+")
 
 
 def pod_view(scheduler: AppScheduler, app: App) -> Json:
-    return app["pod"] | {"version": app["version"]} | scheduler.role_field
+    return app["pod"] | {"version": app["version"]} | scheduler.role_field(app["spec"]["id"])
 
 
 def _since(task: Task) -> str:
@@ -72,7 +72,8 @@ def _instance_status(scheduler: AppScheduler, app: App, task: Task) -> Json:
         "specReference": f"/v2/pods{task['owner']}::versions/{task['version']}",
     }
     times = dict.fromkeys(("statusSince", "lastUpdated", "lastChanged"), _since(task))
-    return status | times | _instance_state(scheduler, container, task) | scheduler.role_field
+    role = scheduler.role_field(task["owner"])
+    return status | times | _instance_state(scheduler, container, task) | role
 
 
 def pod_status(scheduler: AppScheduler, app: App) -> Json:
@@ -102,7 +103,7 @@ def _create(scheduler: AppScheduler, request: web.Message) -> web.Message:
     return response
 
 
-def _kill_instance(scheduler: AppScheduler, app: App, instance_id: str) -> web.Message:
+def _kill_instance(scheduler: AppScheduler, app: App, instance_id: str, wipe: bool) -> web.Message:
     if not INSTANCE_ID.fullmatch(instance_id):
         raise invalid("/", "must fully match regular expression")
     tasks = scheduler.listed_tasks(app["spec"]["id"])
@@ -118,7 +119,7 @@ def _kill_instance(scheduler: AppScheduler, app: App, instance_id: str) -> web.M
         "runSpecVersion": task["version"],
         "unreachableStrategy": app["spec"]["unreachableStrategy"],
     }
-    scheduler.replace(task)
+    (scheduler.wipe if wipe else scheduler.replace)(task)
     return json_response(instance)
 
 
@@ -138,9 +139,13 @@ def route_pod(scheduler: AppScheduler, request: web.Message, path: re.Match[str]
             return json_response(pod_view(scheduler, app))
         case "GET", app, "status" if app:
             return json_response(pod_status(scheduler, app))
+        case "GET", app, "versions" if app and item:
+            if item != app["version"]:
+                raise ApiError(404, f"Pod '/{name}' does not exist")
+            return json_response(pod_view(scheduler, app))
         case "DELETE", app, None if app:
             deployment = scheduler.delete(f"/{name}", force=flag(request, "force"))
             return web.Message(202, headers={"marathon-deployment-id": deployment["id"]})
         case "DELETE", app, "instances" if app and item:
-            return _kill_instance(scheduler, app, item)
+            return _kill_instance(scheduler, app, item, flag(request, "wipe"))
     raise ApiError(501, "The stand-in does not support this request for pods")

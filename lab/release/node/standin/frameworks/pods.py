@@ -112,6 +112,7 @@ def _as_app(pod: Json) -> Json:
     }
     return resources | {
         "id": pod["id"],
+        "role": pod.get("role"),
         "cmd": container["exec"]["command"]["shell"],
         "env": pod["environment"] | container["environment"],
         "labels": pod["labels"],

@@ -11,6 +11,7 @@ from typing import NoReturn, NotRequired, TypedDict
 from .. import node, zookeeper
 from .driver import Driver, Json
 from .offers import Allocation, Offer, TaskSpec, task_info
+from .revival import Revival
 
 STAGING, STARTING, RUNNING = "TASK_STAGING", "TASK_STARTING", "TASK_RUNNING"
 KILLING, FINISHED, UNREACHABLE = "TASK_KILLING", "TASK_FINISHED", "TASK_UNREACHABLE"
@@ -46,7 +47,8 @@ class Task(TypedDict):
 class Scheduler(abc.ABC):
     """The elected instance of a framework. All access to it goes through transaction()."""
 
-    def __init__(self, session: zookeeper.Session, info: Json) -> None:
+    def __init__(self, session: zookeeper.Session, info: Json, marathon: tuple[int, ...]) -> None:
+        """`marathon` is the major and minor version of the Marathon whose rules apply."""
         self._info = info
         self._store = zookeeper.Stored(session, f"/{info['name']}/state", {})
         self._saved = json.dumps(self._store.value)
@@ -56,7 +58,7 @@ class Scheduler(abc.ABC):
         self._lock = threading.Lock()
         self._outbox: list[Json] = []
         self._unconfirmed: set[str] = set()  # tasks to reconcile
-        self._demand: list[str] | None = None  # as of the last REVIVE or SUPPRESS
+        self._revival = Revival(marathon, node.has_real_timing())
         self._timer: threading.Timer | None = None
         self._deadline: float | None = None
         self._heartbeats = 0  # of this subscription
@@ -133,6 +135,12 @@ class Scheduler(abc.ABC):
         task["killed"], task["keeps_place"] = True, False
         self._call("KILL", _reference(task))
 
+    def add_role(self, role: str) -> None:
+        if role not in self._info["roles"]:
+            self._info["roles"] = [*self._info["roles"], role]
+            self._call("UPDATE_FRAMEWORK", {"framework_info": self._framework_info()})
+            self._revival.repeat()
+
     def run(self) -> NoReturn:
         self._driver.run(self._framework_info, self._handle)
 
@@ -145,11 +153,10 @@ class Scheduler(abc.ABC):
         """
         with self._lock:
             yield
-            self._set_timer(self.converge())
-            demand = self.demand()
-            if demand != self._demand:
-                self._call("REVIVE" if demand else "SUPPRESS")
-                self._demand = demand
+            deadline = self.converge()
+            if kind := self._revival.call(self.demand(), time.time()):
+                self._call(kind)
+            self._set_timer(min(filter(None, (deadline, self._revival.deadline)), default=None))
             if (current := json.dumps(self.state)) != self._saved:
                 self._store.save()
                 self._saved = current
@@ -177,11 +184,13 @@ class Scheduler(abc.ABC):
             self._deadline = None
 
     def _framework_info(self) -> Json:
+        capabilities = ["PARTITION_AWARE", "TASK_KILLING_STATE"]
+        capabilities += ["MULTI_ROLE"] if "roles" in self._info else []
         info = self._info | {
             "user": "root",
             "checkpoint": True,
             "failover_timeout": FAILOVER_SECONDS,
-            "capabilities": [{"type": "PARTITION_AWARE"}, {"type": "TASK_KILLING_STATE"}],
+            "capabilities": [{"type": one} for one in capabilities],
         }
         return info | ({"id": {"value": self.framework_id}} if self.framework_id else {})
 
@@ -207,7 +216,8 @@ class Scheduler(abc.ABC):
     def _on_subscribed(self, framework_id: str) -> None:
         node.log(f"Subscribed as framework {framework_id}")
         self.state["framework_id"] = framework_id
-        self._demand, self._heartbeats = None, 0
+        self._heartbeats = 0
+        self._revival.repeat()
         self.expect_leftovers()
         self._unconfirmed = set(self.tasks)
         self._call("RECONCILE", {"tasks": []})  # reports the tasks that only Mesos knows
@@ -252,9 +262,10 @@ class Scheduler(abc.ABC):
         self._unconfirmed.discard(task_id)
         task = self.tasks.get(task_id)
         if task is None:
-            if state in ACTIVE_STATES:
+            if state in (STAGING, STARTING, RUNNING):
                 node.log(f"Killing unknown task {task_id}")
                 self._call("KILL", {"task_id": status["task_id"]})
+            if state in ACTIVE_STATES or "uuid" in status:
                 self.expect_leftovers()
             return
         if state != task["state"]:
@@ -263,6 +274,7 @@ class Scheduler(abc.ABC):
         if has_changed:
             task["state"], task["healthy"] = state, status.get("healthy")
             task["since"] = time.time()
+            self._revival.changes += 1
         if has_changed or "uuid" in status:
             self.task_updated(task)
         if state == RUNNING and not task["started_at"]:

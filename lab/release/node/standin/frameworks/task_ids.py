@@ -26,3 +26,8 @@ def full_instance_id(task: Task) -> str:
 def next_launch(task_id: str) -> str:
     stem, _, number = task_id.rpartition(".")
     return f"{stem}.{int(number) + 1}"
+
+
+def resident_task_id(instance_id: str, launch: int) -> str:
+    container = "._app" if ".instance-" in instance_id else ""
+    return f"{instance_id}{container}.{launch}" if launch else instance_id

@@ -14,7 +14,7 @@ RESIDENT_DEFAULTS: Json = {
     "upgradeStrategy": {"minimumHealthCapacity": 0.5, "maximumOverCapacity": 0.0},
     "unreachableStrategy": "disabled",
 }
-FIXED_FIELDS = ("cpus", "mem", "disk", "gpus", "portDefinitions", "requirePorts")
+FIXED_FIELDS = ("cpus", "mem", "disk", "gpus", "portDefinitions", "requirePorts", "role")
 
 
 class Instance(TypedDict):
@@ -29,6 +29,7 @@ class Instance(TypedDict):
     reserved_at: float
     launches: int
     last_state: str | None  # of the latest task on this reservation
+    version: NotRequired[str]  # of that task, unless a deployment has stopped it
 
 
 def parse_container(given: object) -> Json | None:
@@ -75,7 +76,7 @@ def validate_resident(spec: Json) -> None:
 def validate_update(old: Json, new: Json) -> None:
     if of_app(old) != of_app(new):
         raise invalid("/", "Persistent volumes can not be changed!")
-    if of_app(old) and any(old[name] != new[name] for name in FIXED_FIELDS):
+    if of_app(old) and any(old.get(name) != new.get(name) for name in FIXED_FIELDS):
         raise invalid("/", "Resident Tasks may not change resource requirements!")
 
 
@@ -86,6 +87,7 @@ def sizes(volumes: dict[str, Json], disk_type: str) -> dict[str, float]:
 
 def reserve(
     framework_id: str,
+    role: str,
     instance_id: str,
     resources: list[Json],
     volumes: dict[str, Json],
@@ -96,7 +98,7 @@ def reserve(
         {"key": FRAMEWORK_LABEL, "value": framework_id},
         {"key": INSTANCE_LABEL, "value": instance_id},
     ]
-    claim = {"role": ROLE, "reservation": {"principal": PRINCIPAL, "labels": {"labels": labels}}}
+    claim = {"role": role, "reservation": {"principal": PRINCIPAL, "labels": {"labels": labels}}}
     reserved = [one | claim for one in (*resources, *mounts.values())]
     root = next((one for one in resources if one["name"] == "disk"), {})
     created = []
