@@ -61,6 +61,16 @@ class Frameworks(clusters.Cluster):
     def jobs(self, path: str, method: str = "GET", value: object = None) -> Any:
         return self.master().send(method, f"http://127.0.0.1:9000/v1/jobs{path}", value)
 
+    def history(self, job: str) -> tuple[int, int]:
+        summary = self.jobs(f"/{job}?embed=historySummary")[1]["historySummary"]
+        return summary["successCount"], summary["failureCount"]
+
+    def add_job(self, name: str, command: str, policy: str = "NEVER") -> None:
+        run = {"cmd": command, "cpus": 0.1, "mem": 16, "restart": {"policy": policy}}
+        job = {"id": name, "labels": {"team": "a"}, "run": run}
+        self.assertEqual(self.jobs("", "POST", job)[0], 201)
+        self.addCleanup(self.jobs, f"/{name}?stopCurrentJobRuns=true", "DELETE")
+
     def deploy(self, count: int | None = 2, **fields: object) -> dict[str, str]:
         """Creates the app for this test, and returns {task: host} once `count` tasks run."""
         self.assertEqual(self.marathon("/v2/apps", "POST", APP | fields)[0], 201)
@@ -107,15 +117,6 @@ class ThreeMasters(Frameworks):
         super().setUpClass()
         cls.agents[PUBLIC_AGENT] = cls.lan.add(PUBLIC_AGENT)
         cls.install()
-
-    def history(self, job: str) -> tuple[int, int]:
-        summary = self.jobs(f"/{job}?embed=historySummary")[1]["historySummary"]
-        return summary["successCount"], summary["failureCount"]
-
-    def add_job(self, name: str, command: str) -> None:
-        job = {"id": name, "run": {"cmd": command, "cpus": 0.1, "mem": 16}}
-        self.assertEqual(self.jobs("", "POST", job)[0], 201)
-        self.addCleanup(self.jobs, f"/{name}?stopCurrentJobRuns=true", "DELETE")
 
     def test_01_they_register_as_in_dcos(self) -> None:
         seen = {name: (one["role"], one["checkpoint"]) for name, one in self.subscribed().items()}
@@ -304,7 +305,29 @@ class OneMaster(Frameworks):
         self.replaced(tasks, set(tasks))
         self.assertNotEqual(self.subscribed()["marathon"]["id"], old)
 
-    def test_04_responses_without_a_leader(self) -> None:
+    def test_04_a_run_outlives_its_killed_task_only_if_it_restarts(self) -> None:
+        def states() -> list[str]:
+            (job,) = self.jobs("?embed=activeRuns")[1]
+            return [task["status"] for run in job.get("activeRuns", []) for task in run["tasks"]]
+
+        for policy, after in (("NEVER", []), ("ON_FAILURE", ["TASK_KILLED", "TASK_RUNNING"])):
+            self.add_job("a.b", str(APP["cmd"]), policy)
+            run = self.jobs("/a.b/runs", "POST")[1]
+            self.assertEqual((run["status"], run["tasks"]), ("INITIAL", []))
+            world.wait_for("its task", lambda: states() == ["TASK_RUNNING"])
+            (task,) = self.subscribed()["metronome"]["tasks"]
+            self.assertRegex(task["id"], rf"^a_b_{run['id']}\.[-0-9a-f]{{36}}$")
+            self.assertEqual(task["name"], f"{run['id']}.b.a")
+            self.assertEqual(task["labels"], [{"key": "team", "value": "a"}])
+            self.operate("DRAIN_AGENT", task["slave_id"])
+            world.wait_for(str(after), lambda after=after: states() == after)
+            self.assertEqual(self.history("a.b"), (0, 0 if after else 1))
+            (host,) = (s for s in self.mesos("/slaves")["slaves"] if s["id"] == task["slave_id"])
+            world.wait_for("DRAINED", lambda h=host: self.drain_state(h["hostname"]) == "DRAINED")
+            self.operate("REACTIVATE_AGENT", task["slave_id"])
+            self.doCleanups()
+
+    def test_07_responses_without_a_leader(self) -> None:
         def status(port: int, path: str) -> int:
             return int(self.master().send("GET", f"http://127.0.0.1:{port}{path}")[0])
 

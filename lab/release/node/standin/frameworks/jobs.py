@@ -2,15 +2,18 @@
 
 import re
 import time
-from typing import TypedDict
+from typing import NotRequired, TypedDict
 
 from .. import cron, node, zookeeper
 from .driver import Json
 from .offers import TaskSpec
-from .scheduler import FINISHED, Scheduler, Task
+from .scheduler import ACTIVE_STATES, FINISHED, KILLING, RUNNING, UNREACHABLE, Scheduler, Task
 from .service import invalid, validate_run, with_defaults
 
 KEPT_RUNS = 10  # of each outcome
+MARATHON_LIBRARY = 1, 7  # project/Dependencies.scala
+EXPUNGE_SECONDS = 30  # task_lost_expunge_interval, the longest that an unreachable task is kept
+KILLED = "TASK_KILLED"
 JOB_DEFAULTS: Json = {
     "id": "",
     "description": "",
@@ -40,11 +43,17 @@ SCHEDULE_DEFAULTS: Json = {
 }
 
 
+class RunTask(TypedDict):
+    started_at: float
+    state: str
+
+
 class Run(TypedDict):
     id: str
     job_id: str
     created_at: float
     finished_at: float | None
+    tasks: NotRequired[dict[str, RunTask]]  # those that have had a status, ended ones too
 
 
 class History(TypedDict):
@@ -71,7 +80,10 @@ def parse_job(given: Json) -> Json:
     if "docker" in run or "ucr" in run or run["artifacts"] or run["placement"]["constraints"]:
         raise invalid("/run", "the stand-in supports no images, artifacts or constraints")
     run.pop("labels", None)
+    if not all(isinstance(value, str) for value in spec["labels"].values()):
+        raise invalid("/labels", "error.expected.jsstring")
     with_defaults(run, {"taskKillGracePeriodSeconds": 0.0})
+    with_defaults(run["restart"], {"activeDeadlineSeconds": 0})
     validate_run(run)
     return spec
 
@@ -91,7 +103,7 @@ def parse_schedule(given: Json) -> Json:
 
 class JobScheduler(Scheduler):
     def __init__(self, session: zookeeper.Session, info: Json) -> None:
-        super().__init__(session, info, (1, 7))
+        super().__init__(session, info, MARATHON_LIBRARY)
         self.jobs: dict[str, Job] = self.state.setdefault("jobs", {})
         self.runs: dict[str, Run] = self.state.setdefault("runs", {})  # the active ones
         self._due: dict[tuple[str, str, str], float] = {}  # by job, schedule and cron expression
@@ -127,29 +139,60 @@ class JobScheduler(Scheduler):
         history["runs"] = [run, *history["runs"]][:KEPT_RUNS]
 
     def pending(self) -> list[TaskSpec]:
-        return [
-            TaskSpec(
-                owner=run_id,
-                id_prefix=f"{run['job_id'].replace('.', '_')}_{run_id}",
-                name=f"{run_id}.{run['job_id']}",
-                run=self.jobs[run["job_id"]]["spec"]["run"],
-                env={"METRONOME_JOB_ID": run["job_id"], "METRONOME_JOB_RUN_ID": run_id},
-            )
-            for run_id, run in self.runs.items()
-            if not self.tasks_of(run_id)
-        ]
+        return [self._task_spec(run) for run in self.runs.values() if not self.tasks_of(run["id"])]
+
+    def _task_spec(self, run: Run) -> TaskSpec:
+        """MarathonImplicits.toRunSpec launches a run of the job a.b as the app /a/b/RUN."""
+        spec, path = self.jobs[run["job_id"]]["spec"], [*run["job_id"].split("."), run["id"]]
+        return TaskSpec(
+            owner=run["id"],
+            id_prefix="_".join(path),
+            name=".".join(reversed(path)),
+            run=spec["run"] | {"labels": spec["labels"]},
+            env={"MARATHON_APP_ID": "/" + "/".join(path)},
+        )
+
+    def waits_for(self, task: Task) -> bool:
+        return not task["killed"]
+
+    def task_updated(self, task: Task) -> None:
+        """Metronome's TaskState has fewer states than Mesos, and misses an unreachable task."""
+        run, state = self.runs.get(task["owner"]), task["state"]
+        if run is None or state == UNREACHABLE:
+            return
+        if state not in (*ACTIVE_STATES, FINISHED, KILLED):
+            state = "TASK_FAILED"
+        first = RunTask(started_at=time.time(), state=state)
+        seen = run.setdefault("tasks", {}).setdefault(task["id"], first)
+        seen["state"] = RUNNING if state == KILLING else state
 
     def task_ended(self, task: Task, status: Json) -> None:
         run, succeeded = self.runs.get(task["owner"]), task["state"] == FINISHED
         if run is None:
             return
         # A run that is not finished has no task now, so it is pending again.
-        policy = self.jobs[run["job_id"]]["spec"]["run"]["restart"]["policy"]
-        if succeeded or policy != "ON_FAILURE":
+        restart = self.jobs[run["job_id"]]["spec"]["run"]["restart"]
+        limit = restart.get("activeDeadlineSeconds")
+        is_late = limit is not None and time.time() >= run["created_at"] + limit
+        if succeeded or restart["policy"] != "ON_FAILURE" or is_late:
             self._finish(run, succeeded=succeeded)
+
+    def _expunge_unreachable(self, now: float) -> list[float]:
+        """Returns the times at which further tasks are expunged."""
+        deadlines = []
+        for task in [one for one in self.tasks.values() if one["state"] == UNREACHABLE]:
+            if (deadline := task["since"] + EXPUNGE_SECONDS) > now:
+                deadlines.append(deadline)
+                continue
+            del self.tasks[task["id"]]
+            task["state"] = KILLED
+            self.task_updated(task)
+            self.task_ended(task, {})
+        return deadlines
 
     def converge(self) -> float | None:
         now, previous, self._due = time.time(), self._due, {}
+        deadlines = self._expunge_unreachable(now)
         for job_id, job in self.jobs.items():
             for schedule in job["schedules"].values():
                 if not schedule["enabled"]:
@@ -159,4 +202,4 @@ class JobScheduler(Scheduler):
                 if key in previous and previous[key] <= now and not forbidden:
                     self.start(job_id)
                 self._due[key] = cron.following(schedule["cron"], now)
-        return min(self._due.values(), default=None)
+        return min([*deadlines, *self._due.values()], default=None)

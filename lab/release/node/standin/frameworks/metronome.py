@@ -27,17 +27,18 @@ def date(seconds: float | None) -> str | None:
     return timestamp(seconds).replace("Z", "+0000") if seconds else None
 
 
-def run_view(scheduler: JobScheduler, run: Run) -> Json:
-    tasks = scheduler.tasks_of(run["id"])
+def run_view(run: Run) -> Json:
+    """JobRunExecutorActor stores the status STARTING, but does not report it."""
+    tasks = run.get("tasks", {})
     return {
         "id": run["id"],
         "jobId": run["job_id"],
-        "status": "ACTIVE" if tasks and tasks[0]["started_at"] else "STARTING",
+        "status": "ACTIVE" if tasks else "INITIAL",
         "createdAt": date(run["created_at"]),
         "completedAt": None,
         "tasks": [
-            {"id": task["id"], "startedAt": date(task["started_at"]), "status": task["state"]}
-            for task in tasks
+            {"id": task_id, "startedAt": date(task["started_at"]), "status": task["state"]}
+            for task_id, task in tasks.items()
         ],
     }
 
@@ -46,7 +47,7 @@ def schedule_view(schedule: Json) -> Json:
     return schedule | {"nextRunAt": date(cron.following(schedule["cron"], time.time()))}
 
 
-def job_view(scheduler: JobScheduler, job: Job, request: web.Message) -> Json:
+def job_view(scheduler: JobScheduler, job: Job, request: web.Message, *, alone: bool) -> Json:
     successes, failures = (
         [
             {
@@ -65,14 +66,14 @@ def job_view(scheduler: JobScheduler, job: Job, request: web.Message) -> Json:
         "lastFailureAt": failures[0]["finishedAt"] if failures else None,
     }
     embeds = {
-        "activeRuns": [run_view(scheduler, run) for run in scheduler.runs_of(job["spec"]["id"])],
+        "activeRuns": [run_view(run) for run in scheduler.runs_of(job["spec"]["id"])],
         "schedules": [schedule_view(schedule) for schedule in job["schedules"].values()],
         "historySummary": summary,
         "history": summary | {"successfulFinishedRuns": successes, "failedFinishedRuns": failures},
     }
-    # Empty lists are left out: the CLI takes the presence of activeRuns for a running job.
+    # JobInfoServiceImpl leaves an empty activeRuns out of the listing, but not out of one job.
     wanted = request.query().get("embed", [])
-    return job["spec"] | {name: embeds[name] for name in wanted if embeds[name]}
+    return job["spec"] | {name: embeds[name] for name in wanted if embeds[name] or alone}
 
 
 def route_job(
@@ -82,7 +83,7 @@ def route_job(
     runs = {run["id"]: run for run in scheduler.runs_of(job_id)}
     match request.method, *parts:
         case ["GET"]:
-            return json_response(job_view(scheduler, job, request))
+            return json_response(job_view(scheduler, job, request, alone=True))
         case ["PUT"]:
             job["spec"] = parse_job(json_body(request) | {"id": job_id})
             return json_response(job["spec"])
@@ -95,13 +96,13 @@ def route_job(
             del scheduler.jobs[job_id]
             return web.Message(200)
         case "GET", "runs":
-            return json_response([run_view(scheduler, run) for run in runs.values()])
+            return json_response([run_view(run) for run in runs.values()])
         case "POST", "runs":
-            return json_response(run_view(scheduler, scheduler.start(job_id)), 201)
+            return json_response(run_view(scheduler.start(job_id)), 201)
         case _, "runs", run_id, *_ if run_id not in runs:
             raise ApiError(404, "Job Run not found")
         case "GET", "runs", run_id:
-            return json_response(run_view(scheduler, runs[run_id]))
+            return json_response(run_view(runs[run_id]))
         case "POST", "runs", run_id, "actions", "stop":
             scheduler.stop(runs[run_id])
             return web.Message(200)
@@ -164,7 +165,7 @@ class Metronome(Service[JobScheduler]):
                 return json_response({"leader": self.host_port})
             case "GET", "v1", "jobs":
                 jobs = scheduler.jobs.values()
-                return json_response([job_view(scheduler, job, request) for job in jobs])
+                return json_response([job_view(scheduler, j, request, alone=False) for j in jobs])
             case "POST", "v1", "jobs":
                 spec = parse_job(json_body(request))
                 if spec["id"] in scheduler.jobs:
