@@ -327,6 +327,30 @@ class OneMaster(Frameworks):
             self.operate("REACTIVATE_AGENT", task["slave_id"])
             self.doCleanups()
 
+    def test_05_they_exit_when_their_connection_to_zookeeper_breaks(self) -> None:
+        def processes() -> set[int]:
+            return {pid for name in PORTS for pid in self.master().processes(f"standin {name}")}
+
+        before = processes()
+        (server,) = self.master().processes("QuorumPeerMain")
+        os.kill(server, signal.SIGKILL)
+        world.wait_for("their exit", lambda: not before & processes(), 5)
+        world.wait_for("Marathon's API", lambda: self.marathon("/ping")[0] == 200, 150)
+
+    def test_06_the_lowest_number_leads_whatever_its_name(self) -> None:
+        script = (
+            "import sys; sys.path.insert(0, sys.argv[1]); from standin import zookeeper\n"
+            "session = zookeeper.Session(['127.0.0.1'])\n"
+            "session.follow('/marathon/leader-curator', lambda names: print(*names))\n"
+            "for mark in ('_c_f-', '_c_0-', ''):\n"
+            "    seat = zookeeper.Election(session, '/e', 'latch-', mark.encode(), mark=mark)\n"
+            "print(seat.leader.decode())"
+        )
+        done = self.master().run("python3", "-Bc", script, f"{world.RELEASE}/node")
+        self.assertRegex(done.stdout, r"^(_c_[-0-9a-f]{36}-latch-\d+\n)+_c_f-\n$", done.stderr)
+        (record,) = self.master().get_json("http://127.0.0.1:8123/v1/hosts/marathon.mesos")
+        self.assertEqual(record["ip"], world.MASTERS[0])
+
     def test_07_responses_without_a_leader(self) -> None:
         def status(port: int, path: str) -> int:
             return int(self.master().send("GET", f"http://127.0.0.1:{port}{path}")[0])

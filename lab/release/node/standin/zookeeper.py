@@ -80,10 +80,10 @@ class Session:
     Who has no seat in an election only looks on, and begins another session when this one is lost.
     """
 
-    def __init__(self, masters, seat=True):
+    def __init__(self, masters, seat=True, broken=lambda reason: None):
         turn = os.getpid() % len(masters)  # not everybody at the same server
         self._hosts = masters[turn:] + masters[:turn]
-        self._seat = seat
+        self._seat, self._broken = seat, broken
         self._seconds = session_seconds()
         self._identity = NEW
         self._heard = time.monotonic()
@@ -108,6 +108,7 @@ class Session:
                 except (OSError, struct.error) as error:
                     reason = f"{host}: {error}"
                 if self._connection:
+                    self._broken(reason)
                     self._connection, self._given_up = None, time.monotonic() + self._seconds
                 if time.monotonic() > self._given_up:
                     self._lose(reason)
@@ -230,7 +231,7 @@ class Election:
     Without data it only looks on. changed is called after each change of the two that follow.
     """
 
-    def __init__(self, session, directory, prefix, data=None, changed=lambda: None):
+    def __init__(self, session, directory, prefix, data=None, changed=lambda: None, mark=""):
         self.leader = None  # data of the leading node, bytes
         self.elected = False
         self._session, self._directory, self._prefix = session, directory, prefix
@@ -238,12 +239,13 @@ class Election:
         self._own = None
         session.ensure(directory)
         if data is not None:
-            created = session.create(f"{directory}/{prefix}", data, EPHEMERAL | SEQUENCE)
+            created = session.create(f"{directory}/{mark}{prefix}", data, EPHEMERAL | SEQUENCE)
             self._own = created.rpartition("/")[2]
         session.follow(directory, self._look)
 
     def _look(self, children):
-        names = sorted(name for name in children if name.startswith(self._prefix))
+        names = sorted((name for name in children if self._prefix in name),
+                       key=lambda name: name.rpartition(self._prefix)[2])
         leader = self._session.get(f"{self._directory}/{names[0]}") if names else None
         if names and leader is None:
             return  # gone meanwhile: the next change is under way

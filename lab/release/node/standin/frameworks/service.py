@@ -81,18 +81,28 @@ def validate_run(run: Json) -> None:
         raise invalid("/", "must request some resources")
 
 
+def _crash(reason: str) -> NoReturn:
+    """As RichCuratorFramework's ConnectionLostListener. Its znode stays until the session ends."""
+    node.log(f"ZooKeeper connection lost, exiting: {reason}")
+    os._exit(101)
+
+
 class Service(abc.ABC, Generic[SchedulerT]):
-    """An instance that loses its ZooKeeper session exits, so a leader never becomes a follower."""
+    """It exits if its ZooKeeper connection breaks, so a leader never becomes a follower."""
 
     def __init__(self, port: int, election: tuple[str, str]) -> None:
         self.settings: Json = node.settings()
         self.address: str = node.detect_ip()
         self.port = port
-        self._session = zookeeper.Session(self.settings["masters"])
+        self._session = zookeeper.Session(self.settings["masters"], broken=_crash)
         self._scheduler: SchedulerT | None = None
         self._leader_changed = threading.Event()
         self._election = zookeeper.Election(
-            self._session, *election, self.host_port.encode(), self._leader_changed.set
+            self._session,
+            *election,
+            self.host_port.encode(),
+            self._leader_changed.set,
+            mark=f"_c_{node.new_id()}-",  # Curator's LeaderLatch creates a protected znode
         )
 
     @abc.abstractmethod
