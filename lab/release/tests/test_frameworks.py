@@ -351,7 +351,22 @@ class OneMaster(Frameworks):
         (record,) = self.master().get_json("http://127.0.0.1:8123/v1/hosts/marathon.mesos")
         self.assertEqual(record["ip"], world.MASTERS[0])
 
-    def test_07_responses_without_a_leader(self) -> None:
+    def test_07_a_run_is_active_until_its_unreachable_task_is_expunged(self) -> None:
+        self.add_job("lost", str(APP["cmd"]))
+        self.assertEqual(self.jobs("/lost/runs", "POST")[0], 201)
+        (host,) = world.wait_for("its task", lambda: [h for h, p in self.sleepers().items() if p])
+        world.wait_for("its status", lambda: self.jobs("/lost/runs")[1][0]["tasks"])
+        (agent,) = self.agents[host].processes("standin mesos agent")
+        os.kill(agent, signal.SIGSTOP)
+        try:
+            world.wait_for("its loss", lambda: self.subscribed()["metronome"]["unreachable_tasks"])
+            time.sleep(2)
+            self.assertEqual([one["status"] for one in self.jobs("/lost/runs")[1]], ["ACTIVE"])
+            world.wait_for("its failure", lambda: self.history("lost") == (0, 1))
+        finally:
+            os.kill(agent, signal.SIGCONT)
+
+    def test_08_responses_without_a_leader(self) -> None:
         def status(port: int, path: str) -> int:
             return int(self.master().send("GET", f"http://127.0.0.1:{port}{path}")[0])
 

@@ -203,6 +203,12 @@ class Mesos(unittest.TestCase):
         )
         self.assertEqual(self.get("/mesos/version")["git_tag"], "1.9.0")
         self.assertEqual(self.agent.processes("sleep 4321"), before)
+
+        def subscribed_roles():
+            frameworks = self.get("/mesos/state")["frameworks"]
+            return [one.get("roles") for one in frameworks if one["active"]]
+
+        world.wait_for("Marathon with roles", lambda: ["slave_public"] in subscribed_roles())
         self.framework.subscribe()
         call = {"type": "DRAIN_AGENT", "drain_agent": {"agent_id": {"value": listed["id"]}}}
         self.assertEqual(self.master.send("POST", f"http://{MASTER}:5050/api/v1", call)[0], 200)
