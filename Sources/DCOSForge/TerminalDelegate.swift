@@ -29,8 +29,8 @@ struct TerminalDelegate: RunDelegate {
     Console.standard.printNote(LossText(losses).planned.joined(separator: "\n"))
   }
 
-  func show(_ apps: [AppOutlook]) {
-    Console.standard.printNote(PlanResult.lines(stayingUp: apps).joined(separator: "\n"))
+  func show(_ outlooks: [WorkloadOutlook]) {
+    Console.standard.printNote(PlanResult.lines(stayingUp: outlooks).joined(separator: "\n"))
   }
 
   func showUndoContinues() {

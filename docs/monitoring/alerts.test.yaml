@@ -108,3 +108,25 @@ tests:
             exp_annotations:
               summary: The DC/OS cluster a has had no good backup for over a day.
               description: Run dcosforge backup to see why, and check the job that should run it.
+  - interval: 1m
+    input_series:
+      - series: dcosforge_workload_wanted_members{cluster="a",workload="/web"}
+        values: 2x20
+      - series: dcosforge_workload_ready_members{cluster="a",workload="/web"}
+        values: 1x20
+      - series: dcosforge_workload_drained_members{cluster="a",workload="/web"}
+        values: 0x20
+      - series: dcosforge_workload_wanted_members{cluster="a",workload="/db"}
+        values: 1x20
+      - series: dcosforge_workload_ready_members{cluster="a",workload="/db"}
+        values: 0x20
+      - series: dcosforge_workload_drained_members{cluster="a",workload="/db"}
+        values: 1x20
+    alert_rule_test:
+      - alertname: DCOSWorkloadShort
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: a, workload: /web}
+            exp_annotations:
+              summary: /web in a lacks ready members.
+              description: Run dcosforge status to see why.

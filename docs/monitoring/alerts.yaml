@@ -54,6 +54,15 @@ groups:
         annotations:
           summary: The VM {{ $labels.node }} in {{ $labels.cluster }} is not running.
           description: Run dcosforge repair to see how to fix it.
+      - alert: DCOSWorkloadShort
+        expr: >-
+          dcosforge_workload_ready_members + dcosforge_workload_drained_members
+          < dcosforge_workload_wanted_members
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.workload }} in {{ $labels.cluster }} lacks ready members."
+          description: Run dcosforge status to see why.
       - alert: DCOSComponentFailed
         expr: dcosforge_component_state == 3
         for: 10m

@@ -66,6 +66,47 @@ stage_configuration() {
 stage_patch() { patch_nodes 7; }
 stage_drain() { drain_and_undo; }
 
+post() { marathon "$1" -H 'Content-Type: application/json' -d "$2" "${@:3}"; }
+metronome() { http "http://${masters[0]}:9000/v1/jobs$1" -H 'Content-Type: application/json' "${@:2}"; }
+has_job_task() { dcosforge services | grep -E '^dump +job +1 of 1'; }
+
+# A drain spares a majority, a pinned replica, a stuck update and a job.
+stage_workloads() {
+  local on_first='"constraints": [["hostname", "CLUSTER", "'"${agents[0]}"'"]]'
+  expect 0 "an app with three volumes" post apps '{"id": "/ring", "instances": 3, "cpus": 0.05,
+    "mem": 32, "cmd": "exec sleep 86400", "constraints": [["hostname", "UNIQUE"]], "container":
+    {"type": "MESOS", "volumes": [{"containerPath": "d", "mode": "RW", "persistent": {"size": 8}}]}}'
+  expect 0 "it becomes ready" dcosforge wait --for apps
+  expect 0 "one member may go" dcosforge drain lxb002 --yes
+  printed '/ring has 2 of 3 replicas ready: its volume is on lxb002'
+  expect 8 "the next may not" dcosforge restart lxb001 --yes
+  printed 'no majority'
+  expect 0 "the undo waits for the member" dcosforge drain lxb002 --undo
+  printed 'all are back'
+  remove_named_apps ring
+
+  expect 0 "a pinned app" post apps '{"id": "/pinned", "cmd": "exec sleep 86400", "cpus": 0.05,
+    "mem": 32, '"$on_first"', "healthChecks": [{"protocol": "COMMAND", "intervalSeconds": 2,
+    "delaySeconds": 0, "command": {"value": "test ! -e broken"}}]}'
+  expect 0 "it becomes ready" dcosforge wait --for apps
+  expect 8 "it is not stranded" dcosforge drain lxb001 --yes
+  printed 'no other agent meets its constraint'
+  expect 0 "its update fails" post 'apps/pinned?force=true' '{"cmd": "touch broken; exit 1"}' -X PUT
+  expect 0 "Marathon has seen that" until_true 120 last_failure pinned
+  expect 8 "its old replica is kept" dcosforge restart lxb001 --yes
+  printed 'new version'
+  remove_named_apps pinned
+
+  expect 0 "a job" metronome '' -d '{"id": "dump", "run": {"cpus": 0.05, "mem": 32, "disk": 0,
+    "cmd": "sleep 40; echo all rows"}}'
+  expect 0 "it is started" metronome /dump/runs -d '{}'
+  expect 0 "it runs" until_true 120 has_job_task
+  expect 0 "the agents restart" dcosforge restart --role agent --yes
+  expect 0 "the job has finished" dcosforge logs --app dump
+  printed 'all rows'
+  expect 0 "it is deleted" metronome /dump -X DELETE
+}
+
 # The leading master is powered off: degraded.
 stage_master-off() {
   local name domain

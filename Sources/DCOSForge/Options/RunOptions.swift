@@ -32,7 +32,7 @@ struct LockOptions: ParsableArguments {
 }
 
 struct DowntimeOptions: ParsableArguments {
-  @Flag(help: "Go on when an app cannot spare a replica, or Marathon does not answer.")
+  @Flag(help: "Give up a workload that blocks a drain, and go on if Marathon does not answer.")
   var allowDowntime = false
 }
 

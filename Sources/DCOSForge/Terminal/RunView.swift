@@ -53,7 +53,9 @@ struct RunView {
     if let fault = journal.fault { Console.standard.printError(fault) }
     if isJSON || !printsResult {
       let warnings = printsResult ? [] : report.records.flatMap(\.outcome.warnings)
-      let lines = LossText(report.losses).gone + warnings.map { "warning: \($0)" }
+      let lines =
+        LossText(report.losses).gone + warnings.map { "warning: \($0)" }
+        + ShortageText(report.shortages).lines
       Console.standard.printNote(lines.joined(separator: "\n"))
     } else {
       let summary = RunSummary(session.spec, report)

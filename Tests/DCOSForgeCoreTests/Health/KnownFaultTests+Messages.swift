@@ -37,7 +37,7 @@ extension KnownFaultTests {
     #expect(
       Set(FaultCode.allCases).subtracting(entries) == [
         .hostKeyUnknown, .isDirectory, .openPermissions, .tasksLost, .backupCorrupt, .databaseDown,
-        .changedByHand, .drainGaveUp,
+        .changedByHand, .drainGaveUp, .workloadNotBack,
       ])
   }
 

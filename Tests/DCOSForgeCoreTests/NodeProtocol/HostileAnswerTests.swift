@@ -16,7 +16,7 @@ import Testing
   @Test func everyTaskParserHandlesMaliciousOutputQuicklyWithoutCrashing() throws {
     let samples = try HostileNumberTests.samples()
     for sample in samples {
-      // The test output is capped at 9 MiB. The output limit for workload definitions is ten times
+      // The test output is capped at 9 MiB. The output limit for definitions is ten times
       // as large, and `ReadScriptTests` covers that limit.
       let limit = TestSize.isLarge ? min(sample.task.outputLimit, 9 << 20) : 5000
       for answer in HostileResponse.allCases {
@@ -78,11 +78,12 @@ import Testing
   @Test func everyTaskHasABoundedOutputLimitFarAboveItsNormalOutput() throws {
     for sample in try HostileNumberTests.samples() {
       #expect(sample.output.utf8.count * 10 < sample.task.outputLimit, "\(sample.task.kind)")
-      // Listing all workloads or all agents may have a higher output limit, because those queries
+      // Listing all definitions or all agents may have a higher output limit, because those queries
       // run on only one master at a time.
       let most =
         switch sample.task {
-        case is QueryRequest<Workloads>, is QueryRequest<AppsReport>, is AgentsRequest,
+        case is QueryRequest<Definitions>, is QueryRequest<WorkloadsReport>, is AgentsRequest,
+          is FrameworkTasksRequest, is GetRequest,
           is ListingRequest:
           90 << 20
         default: 9 << 20

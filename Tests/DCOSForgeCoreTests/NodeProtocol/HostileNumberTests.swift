@@ -192,6 +192,15 @@ import Testing
         task: KillRequest(path: "/v2/apps/a/tasks/a.1", at: node.address), node: node,
         output: KillReport.text(HTTPResult(http: 404, url: services.url))),
       Sample(
+        task: GetRequest([services.url]), node: node,
+        output: GetRequest.text([HTTPResult(url: services.url)])),
+      Sample(
+        task: FrameworkTasksRequest(of: ["F"], at: node.address), node: node,
+        output: FrameworkTasks.text(HTTPResult(url: services.url, text: WorkloadSamples.tasks))),
+      Sample(
+        task: QueryRequest<WorkloadsReport>(at: node.address), node: node,
+        output: WorkloadSamples.output(apps: WorkloadSamples.app).standardOutput),
+      Sample(
         task: PortsRequest([NodePort(node.address, 80)]), node: node,
         output: PortsReport(open: [NodePort(node.address, 80)]).text),
       Sample(
@@ -247,6 +256,10 @@ import Testing
     case let report as CloudInitReport: return clean(report.warnings)
     case let report as ScriptReport: return shown(report.failure(of: .command, on: name))
     case let programs as [OperatorProgram]: return shown(programs.first?.stillRunning(on: name))
+    case let tasks as FrameworkTasks:
+      let framework = WorkloadsReport.Framework(id: "F", name: "ring", isActive: true)
+      return shown(
+        tasks.workloads(of: framework, isNameShared: false, schedulerApp: nil, agents: [:]))
     case let report as KillReport: return clean([report.rejection ?? ""])
     case let facts as FactsReport: return plan(facts)
     case let clock as ClockRecord: _ = clock.isGood
@@ -335,6 +348,13 @@ import Testing
     } + clean(reading.faults + [reading.complaint])
   }
 
+  private static func shown(_ workloads: [Workload]) -> [String] {
+    var (listing, sightings) = (WorkloadListing(workloads, at: 1), Sightings())
+    for index in workloads.indices { sightings.judge(&listing.workloads[index], at: 1) }
+    let health = listing.health(WorkloadHealth.Agents(of: Samples.spec, vms: []))
+    return clean(ShortageText(health.compactMap(\.shortage)).lines)
+  }
+
   private static func shown(_ answer: any QueryReport) throws -> [String] {
     switch answer {
     case let report as NodesReport:
@@ -347,10 +367,11 @@ import Testing
         + CapacityText(Samples.spec, listing.agents).lines
         + [try ServiceListingRecord(Samples.spec, listing).prettyJSON().escaped]
     case let report as DeploymentsReport: return clean(report.apps)
-    case let report as AppsReport: return clean(report.apps.compactMap(\.waitReason))
+    case let report as WorkloadsReport: return shown(report.workloads)
+    case let report as JobsReport: return shown(report.completing([]))
     case let schedule as MaintenanceSchedule: _ = schedule.update
-    case let workloads as Workloads:
-      return clean(ExportResult(Samples.spec, workloads, directory: "x").lines)
+    case let definitions as Definitions:
+      return clean(ExportResult(Samples.spec, definitions, directory: "x").lines)
     case let settings as MesosSettings:
       return clean(settings.changes(to: settings).map(\.description))
     case let report as AgentStateReport: return clean(report.running.sorted())

@@ -33,7 +33,7 @@ import Testing
     ("objects in a script's output", "\(NodeReport.objectLimit)"),
     ("JSON nesting depth", "\(ForeignJSON.depthLimit)"),
     ("values in one JSON document", "\(ForeignJSON.valueLimit)"),
-    ("definitions of apps, pods, groups and jobs", "\(Workloads.byteLimit / 1_000_000) MB"),
+    ("definitions of apps, pods, groups and jobs", "\(Definitions.byteLimit / 1_000_000) MB"),
     ("values in those, or in a listing of a backup", "\(ForeignJSON.largeValueLimit)"),
     (
       "output per node in `exec -o json`; the rest is counted in `omittedBytes`",

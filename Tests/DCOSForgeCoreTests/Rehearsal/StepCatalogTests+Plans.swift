@@ -61,6 +61,8 @@ extension StepCatalogTests {
     }
     var imported = Samples.wanted()
     imported.spec.nodes.removeAll { $0.role == .bootstrap }
+    var unasked = stopped
+    unasked.workloads = .failure(ForgeError(.unreachable, "most masters are off"))
     var recovered = Samples.wanted(spec)
     recovered.installer.recoveredVersion = spec.dcos.version
     var unknown = stopped
@@ -99,6 +101,7 @@ extension StepCatalogTests {
         Samples.spec(on: 2),
         Planner(Samples.wanted(Samples.spec(on: 2)), observed: Samples.empty(on: 2)).plan()
       ),
+      (spec, Planner(Samples.wanted(spec), observed: unasked).plan()),
       (spec, wipe(complete).plan()),
       (spec, wipe(oneDown).plan()),
       (spec, wipe(complete, rejoins: false).plan()),

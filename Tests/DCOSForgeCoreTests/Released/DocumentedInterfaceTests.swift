@@ -185,6 +185,7 @@ import Testing
     diagnosis.status.drift = [Drift(nodes: [], changes: [])]
     diagnosis.status.unlistedAgents = []
     diagnosis.status.closedAgents = []
+    diagnosis.status.workloads = [.init(name: "", kind: "", wanted: 1, ready: 0, cause: "")]
     diagnosis.status.nodes[0].drained = DrainRecord(since: "", reason: "")
     diagnosis.status.unfinishedWipes = []
     diagnosis.status.unfinishedDrains = []
@@ -206,7 +207,7 @@ import Testing
     plan.steps[0].hypervisor = ""
     plan.losses = [.init(kind: "", object: "", node: "", detail: "", app: "", size: 0)]
     plan.placement = [:]
-    plan.apps = [.init(id: "", instances: 1, ready: 1, minimum: 0, gap: "")]
+    plan.apps = [.init(id: "", kind: "", signal: "", instances: 1, ready: 1, minimum: 0, gap: "")]
     plan.estimate = RunEstimate(planned, of: Samples.spec, from: []).map(PlanRecord.Estimate.init)
 
     let archive = try await BackupArchive.read(

@@ -37,10 +37,12 @@ import Testing
     #expect(archive.clusterID == (try release.importedSpec().imported?.clusterID))
     #expect(archive.release == "2.1.3" && archive.created != nil)
     #expect(archive.stores == [.zooKeeper, .users, .etcd])
-    let empty = Workloads(
+    let empty = Definitions(
       apps: Array(#"{"apps":[]}"#.utf8), pods: Array("[]".utf8), groups: nil,
       jobs: Array("[]".utf8))
     #expect(
-      empty.differences(from: archive.workloads) == ["app /web: restored", "job nightly: restored"])
+      empty.differences(from: archive.definitions) == [
+        "app /web: restored", "job nightly: restored",
+      ])
   }
 }

@@ -21,6 +21,7 @@ import Testing
   /// Returns the output of `status -o prometheus` for a healthy cluster.
   private static func printed() throws -> String {
     let cluster = try SimulatedCluster.installed()
+    cluster.change { $0.deploy(SimulatedApp(instances: 1), as: "web") }
     let health = try Simulation.run(on: cluster) { await Simulated.status($0).read() }.value
     return StatusMetrics(Samples.spec, health, at: 0).text
   }
@@ -38,10 +39,10 @@ import Testing
     #expect(asked.count == 3 && asked.allSatisfy(printed.contains))
   }
 
-  @Test func dashboardIsValidJSONWithTenPanels() throws {
+  @Test func dashboardIsValidJSONWithElevenPanels() throws {
     let data = try Data(contentsOf: URL(filePath: Self.directory + "dashboard.json"))
     let dashboard = try #require(
       try JSONSerialization.jsonObject(with: data) as? [String: Any])
-    #expect((dashboard["panels"] as? [Any])?.count == 10)
+    #expect((dashboard["panels"] as? [Any])?.count == 11)
   }
 }

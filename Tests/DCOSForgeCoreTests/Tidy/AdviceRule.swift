@@ -22,7 +22,7 @@ enum AdviceRule {
     """
 
   /// The files whose strings are run or parsed, and not shown as advice.
-  private static let exempt = ["/Simulation/", "/ResidentInstance.swift"]
+  private static let exempt = ["/Simulation/", "/ResidentInstance.swift", "/Workload.swift"]
 
   /// How many lines before or after a command may announce its effect.
   private static let reach = 4

@@ -26,15 +26,15 @@ import Testing
   @Test(.enabled(if: TestSize.isLarge, "64 MB of input: make test-long"))
   func appsAreStillExportedWhenJobDefinitionsExceedResponseSizeLimit() async throws {
     let result = try await sandbox.readWorkloads(
-      apps: WorkloadSamples.apps + String(repeating: " ", count: Workloads.byteLimit - 10_000),
-      jobs: WorkloadSamples.jobs + String(repeating: " ", count: 10_000))
+      apps: DefinitionSamples.apps + String(repeating: " ", count: Definitions.byteLimit - 10_000),
+      jobs: DefinitionSamples.jobs + String(repeating: " ", count: 10_000))
     let size = result.standardOutput.utf8.count
-    #expect(size < QueryRequest<Workloads>(at: master.address).outputLimit)
-    let workloads = try Workloads(result, on: master)
-    #expect(workloads.definitions == WorkloadSamples.workloads(jobs: nil).definitions)
-    #expect(workloads.failures[.job]?.contains("exceed the limit of 64 MB") == true)
+    #expect(size < QueryRequest<Definitions>(at: master.address).outputLimit)
+    let definitions = try Definitions(result, on: master)
+    #expect(definitions.all == DefinitionSamples.definitions(jobs: nil).all)
+    #expect(definitions.failures[.job]?.contains("exceed the limit of 64 MB") == true)
     #expect(
-      !ExportResult(Samples.spec, workloads, directory: "").lines.contains {
+      !ExportResult(Samples.spec, definitions, directory: "").lines.contains {
         $0.hasPrefix("No exported")
       })
   }

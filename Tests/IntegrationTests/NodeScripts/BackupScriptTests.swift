@@ -30,8 +30,8 @@ import Testing
     #expect(archive.file.sum == report.sum && archive.file.content.count == report.size.bytes)
     #expect(archive.release == "2.2.1" && archive.clusterID == "c" && archive.created != nil)
     #expect(archive.stores == [.zooKeeper, .users, .etcd] && archive.unverified.isEmpty)
-    let live = Workloads(apps: Array(#"{"apps":[]}"#.utf8), pods: nil, groups: nil, jobs: nil)
-    #expect(live.differences(from: archive.workloads).contains("app /web: restored"))
+    let live = Definitions(apps: Array(#"{"apps":[]}"#.utf8), pods: nil, groups: nil, jobs: nil)
+    #expect(live.differences(from: archive.definitions).contains("app /web: restored"))
 
     _ = try await box.backUp { $0.onlyRemovesArchive = true }
     #expect(try !box.names(in: "var/lib").contains("dcosforge"))

@@ -129,8 +129,8 @@ import Testing
 
   @Test func appAndJobDefinitionsAreReadUnchanged() async throws {
     let result = try await sandbox.readWorkloads(
-      apps: WorkloadSamples.apps, jobs: WorkloadSamples.jobs)
-    #expect(try Workloads(result, on: master) == WorkloadSamples.workloads())
+      apps: DefinitionSamples.apps, jobs: DefinitionSamples.jobs)
+    #expect(try Definitions(result, on: master) == DefinitionSamples.definitions())
   }
 
   /// The list exceeds the limits on bytes and JSON values that apply to all other responses.
@@ -142,8 +142,8 @@ import Testing
     let result = try await sandbox.readWorkloads(
       apps: #"{"apps":[\#(apps.joined(separator: ","))]}"#, jobs: "[]")
     let size = result.standardOutput.utf8.count
-    #expect((8 << 20..<QueryRequest<Workloads>(at: master.address).outputLimit).contains(size))
-    #expect(try Workloads(result, on: master).definitions.count { $0.kind == .app } == 10_000)
+    #expect((8 << 20..<QueryRequest<Definitions>(at: master.address).outputLimit).contains(size))
+    #expect(try Definitions(result, on: master).all.count { $0.kind == .app } == 10_000)
   }
 
   @Test(arguments: ClusterQuery.allCases)
@@ -157,9 +157,10 @@ import Testing
       case .services: _ = try ServicesReport(result, on: master)
       case .marathon: _ = try MarathonReport(result, on: master)
       case .deployments: _ = try DeploymentsReport(result, on: master)
-      case .apps: _ = try AppsReport(result, on: master)
+      case .workloads: _ = try WorkloadsReport(result, on: master)
+      case .jobs: _ = try JobsReport(result, on: master)
       case .maintenance: _ = try MaintenanceSchedule(result, on: master)
-      case .workloads: _ = try Workloads(result, on: master)
+      case .definitions: _ = try Definitions(result, on: master)
       case .settings: _ = try MesosSettings(result, on: master)
       case .agentState: _ = try AgentStateReport(result, on: master)
       }

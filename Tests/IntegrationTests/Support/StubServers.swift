@@ -80,15 +80,15 @@ extension InstallSandbox {
     try node.write("var/stub/answers/\(at)\(name)", text)
   }
 
-  /// Runs the script that reads workloads from the first master. The test must first write
+  /// Runs the script that reads definitions from the first master. The test must first write
   /// ``server`` to `var/stub/server.py`.
   func readWorkloads(apps: String, jobs: String) async throws -> CommandResult {
     try answer("10.1.1.49:8080", "/v2/apps", apps)
-    try answer("10.1.1.49:8080", "/v2/pods", WorkloadSamples.pods)
-    try answer("10.1.1.49:8080", "/v2/groups?embed=group.groups", WorkloadSamples.groups)
+    try answer("10.1.1.49:8080", "/v2/pods", DefinitionSamples.pods)
+    try answer("10.1.1.49:8080", "/v2/groups?embed=group.groups", DefinitionSamples.groups)
     try answer("10.1.1.49:9000", "/v1/jobs?embed=schedules", jobs)
     return try await node.run(
-      QueryRequest<Workloads>(at: Samples.spec.nodes(.master)[0].address).script,
+      QueryRequest<Definitions>(at: Samples.spec.nodes(.master)[0].address).script,
       before: start("http", "10.1.1.49:8080") + start("http", "10.1.1.49:9000"))
   }
 }

@@ -52,7 +52,7 @@ struct DiagnoseCommand: AsyncParsableCommand {
       }
     }
     let status = try await session.status(of: selection, reading)
-    diagnosis.health = await status.addingDrift(to: diagnosis.health)
+    diagnosis.health = await status.addingDriftAndWorkloads(to: diagnosis.health)
     try self.session.output.print(
       DiagnosisResult(session.spec, diagnosis, trial: results, at: session.clock.wallMilliseconds))
     if results?.contains(where: { $0.outcome == .failed }) == true {

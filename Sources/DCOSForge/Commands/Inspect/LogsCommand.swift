@@ -42,7 +42,7 @@ struct LogsCommand: AsyncParsableCommand {
 
   @Option(
     help: ArgumentHelp(
-      "Show the stdout and stderr of this app's or pod's tasks, and of the last that ended.",
+      "Show the stdout and stderr of an app, pod, job or service, and of its last ended task.",
       valueName: "id"))
   var app: String?
 

@@ -9,9 +9,9 @@ import ForgeWorkflows
 struct ServicesCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "services",
-    abstract: "List Mesos's services, the agents' free resources, and Marathon's apps and pods.",
+    abstract: "List Mesos's services, the agents' free resources, and all apps, pods and jobs.",
     discussion: """
-      Uses the first master that responds. If Marathon does not, only its apps are left out.
+      Uses the first master that responds. If Marathon does not, the workloads are left out.
       Exit codes: 5 no master is reachable; 6 the query failed on every reachable master.
       Examples:
         dcosforge services
@@ -34,13 +34,15 @@ struct ServicesCommand: AsyncParsableCommand {
         BriefResult([info.content.prettyJSON()], isData: true, record: record))
     }
     let listing = try await masters.services()
-    var apps: [MarathonApp]?
+    var workloads: WorkloadListing?
     do throws(ForgeError) {
-      apps = try await masters.apps().apps
+      workloads = try await masters.workloads(via: listing.leader)
     } catch {
       Console.standard.printNote(
         "note: the apps are not listed: \(session.redaction.text(error.summaryWithCause))")
     }
-    try output.print(ServiceListingResult(session.spec, listing, apps: apps))
+    let isShort = workloads?.workloads.contains { $0.readyCount < $0.wanted } == true
+    let vms = isShort ? await masters.vms() : []
+    try output.print(ServiceListingResult(session.spec, listing, workloads: workloads, vms: vms))
   }
 }

@@ -11,11 +11,12 @@ struct WaitCommand: AsyncParsableCommand {
     abstract: "Wait until the cluster or the given nodes are healthy, or for another goal.",
     discussion: """
       The goal quorum needs ZooKeeper to serve on all masters, not only on a majority.
+      The goal apps needs all members of every app, pod and service to be ready.
       Exit codes: 0 the goal was reached; 7 timed out.
       Examples:
         dcosforge wait
         dcosforge wait lxb001 --timeout 5m
-        dcosforge wait --for quorum
+        dcosforge wait --for apps
       """)
 
   @OptionGroup var session: SessionOptions

@@ -13,8 +13,8 @@ struct DrainCommand: AsyncParsableCommand, ChangingCommand {
       A drained agent gets no tasks until --undo, and its health does not count. If you stop it, \
       up, repair, start and restart leave it off, unless start or restart names it. status and \
       nodes show the time and the reason.
-      Exit codes: 7 an app could not spare a replica, and the agent is back in service; 8 the \
-      drain was refused or not confirmed.
+      Exit codes: 7 the drain gave up and the agent is back in service, or a workload is not back; \
+      8 the drain was refused or not confirmed.
       Examples:
         dcosforge drain lxb002 --reason 'new disks on its host'
         dcosforge drain lxb002 --undo

@@ -83,6 +83,7 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
           for warning in report.plan.warnings {
             Console.standard.printNote("Reminder: \(warning)")
           }
+          Console.standard.printNote(ShortageText(report.shortages).reminder)
         }
         return report?.status ?? .success
       }

@@ -14,9 +14,9 @@ struct RestartCommand: AsyncParsableCommand {
       The commands of --run and --check run as root in bash, on the node that DCOSFORGE_NODE and \
       DCOSFORGE_ROLE name. If a run with --run does not finish, the same command skips the nodes \
       that are done, for 24 hours.
-      Exit codes: 6 a command failed; 7 a command timed out, or an app could not spare a replica; \
-      8 the masters have no quorum or would lose it, an earlier command still runs, or the restart \
-      was not confirmed.
+      Exit codes: 6 a command failed; 7 a command timed out, a drain gave up, or a workload is not \
+      back; 8 the masters have no quorum or would lose it, a workload would be lost, an earlier \
+      command still runs, or the restart was not confirmed.
       Examples:
         dcosforge restart
         dcosforge restart lxzk02 --yes

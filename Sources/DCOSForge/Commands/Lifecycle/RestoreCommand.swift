@@ -4,6 +4,7 @@ import ForgeFiles
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
+import ForgeReporting
 import ForgeWorkflows
 
 struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
@@ -79,6 +80,7 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
       }
       if report.status == .success {
         Console.standard.printNote(conclusion(restoration, report.records, of: session.spec))
+        Console.standard.printNote(ShortageText(report.shortages).reminder)
       } else if report.status == .interrupted {
         Console.standard.printNote("The masters may stay stopped until you repeat this command.")
       }

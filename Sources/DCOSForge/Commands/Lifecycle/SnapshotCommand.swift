@@ -1,5 +1,6 @@
 import ArgumentParser
 import ForgeEngine
+import ForgeHealth
 import ForgeModel
 import ForgePlanning
 import ForgeReporting
@@ -54,17 +55,19 @@ struct SnapshotOptions: ParsableArguments {
   /// Runs `body` under the cluster lock, then waits until the cluster is healthy again.
   func run(
     in session: Session, as output: OutputFormat,
-    _ body: @escaping @Sendable (Snapshots, TerminalDelegate) async throws -> Void
+    _ body: @escaping @Sendable (Snapshots, TerminalDelegate) async throws -> Plan
   ) async throws {
     let health = try await session.locked(.snapshot, lock) { session in
       let delegate = try session.quietDelegate(confirmation, output)
       var snapshots = Snapshots(session.spec, keys: session.keys, context: delegate.view.context)
       snapshots.timeout = timeout.duration
       snapshots.seen = { Console.standard.printNote(TerminalText("waiting: \($0)")) }
-      try await body(snapshots, delegate)
-      return try await snapshots.awaitHealth()
+      return try await snapshots.awaitHealth(after: try await body(snapshots, delegate))
     }
     let record = StatusRecord(session.spec, health, at: session.clock.wallMilliseconds)
-    try output.print(BriefResult(["\(session.spec.name): healthy"], record: record))
+    let short = ShortageText(health.workloads?.compactMap(\.shortage) ?? []).lines
+    let unknown = health.workloadsError.map { ["warning: \($0)"] } ?? []
+    try output.print(
+      BriefResult(["\(session.spec.name): healthy"] + unknown + short, record: record))
   }
 }

@@ -31,8 +31,9 @@ struct SnapshotCreateCommand: AsyncParsableCommand {
         Request(.snapshot(.create(id: name), name: name)), as: session.output)
     }
     try await options.run(in: try session.open(), as: session.output) { snapshots, delegate in
-      try await snapshots.create(name, delegate: delegate)
+      let plan = try await snapshots.create(name, delegate: delegate)
       Console.standard.printNote("created snapshot \(name)")
+      return plan
     }
   }
 }

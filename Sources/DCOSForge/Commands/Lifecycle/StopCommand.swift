@@ -9,8 +9,8 @@ struct StopCommand: AsyncParsableCommand {
       Agents go first, then the masters with ZooKeeper's leader last, then the bootstrap node. \
       Unless the agents stop too, stopping all masters is refused. Stopping some of them is \
       refused if it would break the quorum. Agents are drained first, unless no other agent stays.
-      Exit codes: 7 a VM did not power off, or an app could not spare a replica; 8 the quorum \
-      would be lost, a command of yours still runs, or the stop was not confirmed.
+      Exit codes: 7 a VM did not power off, or a drain gave up; 8 the quorum or a workload would \
+      be lost, a command of yours still runs, or the stop was not confirmed.
       Examples:
         dcosforge stop
         dcosforge stop lxb001 --yes

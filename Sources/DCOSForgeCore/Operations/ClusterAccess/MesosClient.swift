@@ -1,4 +1,3 @@
-import Algorithms
 package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
@@ -8,7 +7,7 @@ import ForgeSupport
 /// request to the leader.
 package struct MesosClient: Sendable {
   private let masters: [NodeSpec]
-  private let connections: NodeConnections
+  let connections: NodeConnections
   private let agentLists = AgentListCache()
   private let lastResponder = Locked(0)
 
@@ -21,6 +20,12 @@ package struct MesosClient: Sendable {
 
   /// Returns the masters in turn, so that one that is down wastes only one round of a poll.
   package func master(inRound round: Int) -> NodeSpec { masters[round % masters.count] }
+
+  /// Has the master at this address asked first from now on.
+  package func prefer(_ address: String) {
+    guard let index = masters.firstIndex(where: { "\($0.address)" == address }) else { return }
+    lastResponder.withLock { $0 = index }
+  }
 
   package func agents(
     via master: NodeSpec, id: String? = nil
@@ -52,52 +57,11 @@ package struct MesosClient: Sendable {
     try await throughAnyMaster { (master) async throws(ForgeError) in try await query(on: master) }
   }
 
-  /// Returns Marathon's apps and pods, through the first master that has them. The masters are
-  /// asked in turn, because the response is large.
-  package func apps() async throws(ForgeError) -> AppsReport {
-    try await throughAnyMaster { (master) async throws(ForgeError) in try await apps(via: master) }
+  package func jobs(via master: NodeSpec) async throws(ForgeError) -> JobsReport {
+    try await query(on: master)
   }
 
-  private func apps(via master: NodeSpec) async throws(ForgeError) -> AppsReport {
-    let timeout = max(.seconds(60), connections.queryTimeout)
-    var report: AppsReport = try await query(on: master, timeout: timeout)
-    guard
-      report.apps.contains(where: {
-        $0.replicas.contains { $0.agentID != nil && $0.address == nil }
-      })
-    else { return report }
-    let list = try await agents(via: master)
-    guard let agents = list.agents else {
-      throw ForgeError(.step, "cannot list the agents", observed: list.source, disposition: .retry)
-    }
-    let hosts = Dictionary(agents.map { ($0.id, $0.hostname) }) { first, _ in first }
-    for index in report.apps.indices {
-      for (place, replica) in report.apps[index].replicas.enumerated() where replica.address == nil
-      {
-        report.apps[index].replicas[place].address = hosts[replica.agentID ?? ""].flatMap {
-          IPv4Address($0)
-        }
-      }
-    }
-    return report
-  }
-
-  /// Returns the apps that are `wanted`, with their replicas judged by their ports too.
-  package func judgedApps(where wanted: (MarathonApp) -> Bool) async throws(ForgeError)
-    -> [MarathonApp]
-  {
-    try await throughAnyMaster { (master) async throws(ForgeError) in
-      var apps = try await apps(via: master).apps.filter(wanted)
-      let ports = Array(apps.flatMap(\.portsToProbe).uniqued())
-      guard !ports.isEmpty else { return apps }
-      let timeout = connections.queryTimeout + .milliseconds(20) * ports.count
-      let open = try await connections.run(PortsRequest(ports), on: master, timeout: timeout).open
-      for index in apps.indices { apps[index].judge(openPorts: open) }
-      return apps
-    }
-  }
-
-  /// Asks Marathon to kill the replica with this ``MarathonApp/killPath(of:)``. No other master is
+  /// Asks Marathon to kill the replica with this ``Workload/killPath(of:wiping:)``. No other master is
   /// tried, because from Marathon 1.8 on a repeated request kills the replacement.
   package func kill(_ path: String) async throws(ForgeError) {
     let master = master(inRound: lastResponder.withLock(\.self))
@@ -141,15 +105,15 @@ package struct MesosClient: Sendable {
     return try await connections.run(request, on: master).instances
   }
 
-  /// Returns the most complete workload definitions of Marathon and Metronome that a master gives.
+  /// Returns the most complete definitions of Marathon and Metronome that a master gives.
   /// Masters are queried one at a time, because the response is large and takes Marathon seconds.
-  package func workloads() async throws(ForgeError) -> Workloads {
-    var best: Workloads?
+  package func definitions() async throws(ForgeError) -> Definitions {
+    var best: Definitions?
     var errors: [ForgeError] = []
     for master in masters where best?.failures.isEmpty != true {
       do throws(ForgeError) {
         let timeout = max(.seconds(120), connections.queryTimeout)
-        let response: Workloads = try await query(on: master, timeout: timeout)
+        let response: Definitions = try await query(on: master, timeout: timeout)
         if response.failures.count < best?.failures.count ?? .max { best = response }
       } catch {
         errors.append(error)

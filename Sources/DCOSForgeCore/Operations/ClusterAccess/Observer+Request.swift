@@ -78,41 +78,62 @@ extension Observer {
     .observeHypervisors(awaitingShutdowns: false, forRemoval: true, reachableOnly: reachableOnly)
   }
 
-  /// Adds the apps and the tasks on the running agents among `departures`.
-  package func addTasks(on departures: [Departure], to observed: inout ObservedCluster) async {
+  /// Adds the workloads that the plan may disturb or wake, and the tasks of the agents that go.
+  package func addWorkloads(for plan: Plan, to observed: inout ObservedCluster) async {
     let running = Set(
       blueprint.identity.owned(among: observed.domains).filter { $0.record.state == .running }
         .map(\.metadata.node) + spec.existingNodes.map(\.name))
-    let agents = departures.filter { running.contains($0.node) }
-    let masters = spec.nodes(.master)
-    guard !agents.isEmpty else { return }
-    guard masters.count(where: { running.contains($0.name) }) * 2 > masters.count else {
-      observed.apps = .failure(ForgeError(.unreachable, "most masters are off"))
+    let agents = plan.departures.values.filter { running.contains($0.node) }
+    let masters = spec.nodes(.master).filter { running.contains($0.name) }
+    guard !agents.isEmpty || plan.revivedAgents != nil else { return }
+    guard masters.count * 2 > spec.nodes(.master).count else {
+      if spec.asksMarathon {
+        observed.workloads = .failure(ForgeError(.unreachable, "most masters are off"))
+      }
       return
     }
     let mesos = MesosClient(spec, connections: connections)
-    let unread = agents.filter { observed.agents[$0.node] == nil }.map {
-      NodeSpec(name: $0.node, role: .agent, address: $0.address)
-    }
+    let isRestore = blueprint.request.command == .restore
+    let unread = agents.filter { observed.agents[$0.node] == nil && !isRestore }
+      .sorted { $0.node < $1.node }.map {
+        NodeSpec(name: $0.node, role: .agent, address: $0.address)
+      }
     // The agents are asked through a master, which takes no login to each of them.
     async let states = connections.onEach(unread, atOnce: 8) { (agent) async throws(ForgeError) in
       try await mesos.liveState(of: agent)
     }
     if spec.asksMarathon {
-      let addresses = Set(agents.map(\.address) as [IPv4Address?])
+      let addresses = Set(agents.map(\.address) + (plan.revivedAgents ?? []) as [IPv4Address?])
       do throws(ForgeError) {
-        observed.apps = .success(
-          try await mesos.judgedApps { $0.replicas.contains { addresses.contains($0.address) } })
+        observed.workloads = .success(
+          try await workloads(on: addresses, forDrain: plan.drainsAgents, mesos, masters))
       } catch {
-        observed.apps = .failure(error)
+        observed.workloads = .failure(error)
       }
     }
     observed.agents.merge(await states.compactMapValues { try? $0.get() }) { $1 }
   }
 
+  /// Only a drain waits long for the listing. Any other command may be what mends Marathon.
+  private func workloads(
+    on addresses: Set<IPv4Address?>, forDrain: Bool, _ mesos: MesosClient, _ masters: [NodeSpec]
+  ) async throws(ForgeError) -> WorkloadListing {
+    let reader = WorkloadReader(mesos, clock: context.clock)
+    func isWanted(_ workload: Workload) -> Bool {
+      workload.members.contains { addresses.contains($0.address) }
+    }
+    if forDrain { return try await reader.read(listsAgents: true, where: isWanted) }
+    for master in masters
+    where (try? await connections.connection(to: master, timeout: Self.briefLoginTimeout)) != nil {
+      return try await reader.read(
+        via: master, .probed, timeout: connections.queryTimeout, where: isWanted)
+    }
+    throw ForgeError(.unreachable, "no master responds")
+  }
+
   private func adapting(_ earlier: ObservedCluster) async throws(ForgeError) -> ObservedCluster {
     var observed = earlier
-    observed.apps = nil
+    observed.workloads = nil
     observed.uninspected = blueprint.request.extent.uninspected(of: spec)
       .union(earlier.restingAgents(blueprint).keys)
     for name in observed.uninspected { observed.nodes[name] = nil }

@@ -14,6 +14,9 @@ package struct RunReport: Sendable {
   /// The result of the run's health check, only if it found all nodes healthy.
   package var health: ClusterHealth?
 
+  /// The workloads that the run leaves short, each with its ways out.
+  package var shortages: [ForgeError] = []
+
   package init(plan: Plan, records: [StepRecord] = [], elapsed: Duration = .zero) {
     self.plan = plan
     self.records = records

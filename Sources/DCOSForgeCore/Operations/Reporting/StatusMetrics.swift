@@ -1,6 +1,7 @@
 import ForgeDCOS
 package import ForgeHealth
 package import ForgeModel
+import ForgeNodeProtocol
 
 /// A cluster's health in version 0.0.4 of Prometheus's text exposition format, for the node
 /// exporter's textfile collector.
@@ -37,10 +38,14 @@ package struct StatusMetrics: Sendable {
         "The state of a component ignored in the cluster file; same values.",
         states(ignored: true))
       + metric(
-        "dcosforge_node_machine_running", "Whether the node's VM is running.",
+        "dcosforge_node_machine_running",
+        "Whether the node's VM is running. A drained agent that is off has no sample.",
         health.nodes.compactMap { node in
-          Self.isRunning(node.machine).map { (labels(node), $0 ? 1 : 0) }
+          Self.isRunning(node.machine).flatMap {
+            $0 || node.drain == nil ? (labels(node), $0 ? 1 : 0) : nil
+          }
         })
+      + workloadMetrics
       + metric(
         "dcosforge_node_answer_seconds", "The node's response time in seconds.",
         health.nodes.compactMap { node in node.took.map { (labels(node), $0 / .seconds(1)) } })
@@ -65,6 +70,18 @@ package struct StatusMetrics: Sendable {
       + metric(
         "dcosforge_read_timestamp_seconds", "Unix time at which the status was read.",
         [([], Double(time) / 1000)])
+  }
+
+  private var workloadMetrics: String {
+    func members(_ name: String, _ help: String, _ count: (WorkloadHealth) -> Int) -> String {
+      metric(
+        "dcosforge_workload_\(name)_members", "The number of the workload's members that \(help).",
+        (health.workloads ?? []).filter { $0.kind != .job }.map {
+          ([("workload", $0.name), ("kind", $0.kind.rawValue)], Double(count($0)))
+        })
+    }
+    return members("wanted", "it should have", \.wanted) + members("ready", "are ready", \.ready)
+      + members("drained", "wait for a drained agent", \.drained)
   }
 
   private func states(ignored: Bool) -> [(labels: [Label], value: Double)] {

@@ -72,6 +72,7 @@ extension StepRunner {
       case .attributes: AttributesStep(agent: try node())
       case .rejoin: RejoinStep(node: try node())
       case .check: CheckStep(node: try node())
+      case .workloads: WorkloadsStep()
       case .retire: RetireStep(agent: try found(id.node))
       default: try found(nil)
       }

@@ -48,7 +48,8 @@ package struct StepRunner: Sendable {
       blueprint, context: context, connections: connections, gate: gate,
       placement: plan.placement ?? Placement(spec, fixedHypervisors: [:], room: [:]), hosts: hosts)
     rebuild = Locked(Restoration(rebuilding: spec))
-    drains = SharedDrains(plan, blueprint.request, vms: domains.compactMap(\.metadata))
+    drains = SharedDrains(
+      plan, blueprint, vms: domains.compactMap(\.metadata), mesos: mesos, context: context)
     files = StepOutput(.checksums, observed: servedFiles)
     healthOutcome = HealthOutcome(context)
     prompter = Prompter(
@@ -64,6 +65,8 @@ package struct StepRunner: Sendable {
 
   /// The cluster's health, once a `health` step has found all nodes healthy.
   package var health: ClusterHealth? { verdict.withLock(\.self) }
+
+  package var comeback: Comeback { drains.comeback }
 
   /// Prompts DC/OS on the nodes that the steps wait for, until the task is canceled.
   @Sendable package func sendPrompts() async { await prompter.run() }

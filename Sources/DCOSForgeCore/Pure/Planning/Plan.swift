@@ -1,5 +1,6 @@
 import Algorithms
 package import ForgeModel
+package import ForgeNodeProtocol
 
 package struct PlannedStep: Hashable, Sendable {
   package var action: StepAction {
@@ -67,9 +68,12 @@ package struct Plan: Hashable, Sendable {
   package var keptDisks: [KeptDisk] = []
   /// The packet filter during the run, or nil for an imported cluster that stays open.
   package var packetFilter: PacketFilter?
-  /// The agents whose tasks the plan ends, and what becomes of their apps.
+  /// The agents whose tasks the plan ends, and what becomes of their workloads.
   package var departures: [NodeName: Departure] = [:]
-  package var apps: [AppOutlook] = []
+  package var outlooks: [WorkloadOutlook] = []
+  package var sightings = Sightings()
+  /// The addresses of the agents that it brings back, or nil if it wakes no workload.
+  package var revivedAgents: Set<IPv4Address>?
   package var drainedAgents: [NodeName: VMMetadata] = [:]
   package var commit: Commit?
   package var replacedDisks: [NodeName: String] = [:]
@@ -103,6 +107,8 @@ package struct Plan: Hashable, Sendable {
   package func changes(_ step: PlannedStep) -> Bool {
     step.changes && step.id.node.flatMap { unseen[$0] } == nil
   }
+
+  package var drainsAgents: Bool { departures.values.contains(where: \.isDrained) }
 
   package var hasChanges: Bool { !restoredGenerations.isEmpty || steps.contains(where: changes) }
 

@@ -68,7 +68,8 @@ package struct Planner: Sendable {
   }
 
   package func plan() -> Plan {
-    var plan = AppReview(inventory: inventory, observed: observed).applied(to: unguardedPlan)
+    var plan = WorkloadReview(inventory: inventory, observed: observed, step: step).applied(
+      to: unguardedPlan)
     plan.packetFilter = filters.filter
     if blueprint.request.showsAccess { plan.warnings += blueprint.access.warnings }
     if let wipe { plan.commit = .wipe(wipe) }

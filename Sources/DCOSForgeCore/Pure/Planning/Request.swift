@@ -48,7 +48,7 @@ package struct Request: Hashable, Sendable {
   package let force: Bool
   /// Whether an upgrade drains the agents, although their tasks would outlive it.
   package let drains: Bool
-  /// Whether a drain goes on when an app cannot spare a replica.
+  /// Whether a drain gives up a workload that blocks it.
   package let allowsDowntime: Bool
   package let patch: Patch
   /// The nodes that the command line names one by one, which start even if they are drained.

@@ -52,10 +52,10 @@ import Testing
     let masters = Samples.spec.nodes(.master)
     let outcome = try ask({ cluster in
       for node in masters.prefix(count) { cluster.plant(.componentFails(node.name, .jobs)) }
-    }) { try await $0.workloads() }
-    let expected: [Workload.Kind: String] = count == 3 ? [.job: "connection refused"] : [:]
+    }) { try await $0.definitions() }
+    let expected: [Definition.Kind: String] = count == 3 ? [.job: "connection refused"] : [:]
     #expect(outcome.answer.failures == expected)
-    #expect(outcome.answer.definitions.map(\.id) == ["/web"])
+    #expect(outcome.answer.all.map(\.id) == ["/web"])
   }
 
   @Test(arguments: [2, 3])
@@ -65,9 +65,9 @@ import Testing
       for node in Samples.spec.nodes(.master).prefix(count) {
         cluster.plant(.componentFails(node.name, .marathon))
       }
-    }) { (services: try await $0.services(), apps: try? await $0.apps().apps) }
+    }) { (services: try await $0.services(), apps: try? await $0.workloads(via: "")) }
     let (services, apps) = outcome.answer
-    let record = ServiceListingRecord(Samples.spec, services, apps: apps)
+    let record = ServiceListingResult(Samples.spec, services, workloads: apps).record
     #expect(record.apps?.map(\.id) == (count == 3 ? nil : ["/web"]))
     #expect(record.agents.map(\.node) == ["lxb001", "lxb002", "lxb003"])
   }

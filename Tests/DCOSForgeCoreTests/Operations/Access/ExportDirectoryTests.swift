@@ -14,8 +14,8 @@ import Testing
 
   init() throws { scratch = try Scratch() }
 
-  private func export(_ workloads: Workloads, force: Bool = false) throws {
-    try ExportDirectory(path, force: force).write(workloads)
+  private func export(_ definitions: Definitions, force: Bool = false) throws {
+    try ExportDirectory(path, force: force).write(definitions)
   }
 
   private func entries() throws -> [String] {
@@ -24,12 +24,12 @@ import Testing
 
   @Test func exportRefusesADirectoryThatWasFilledWhileTheClusterWasRead() throws {
     let first = try ExportDirectory(path, force: false)
-    try export(WorkloadSamples.workloads())
-    expectError(.refused, "not empty") { try first.write(WorkloadSamples.workloads()) }
+    try export(DefinitionSamples.definitions())
+    expectError(.refused, "not empty") { try first.write(DefinitionSamples.definitions()) }
   }
 
   @Test func exportWritesEachDefinitionToAFileOnlyItsOwnerCanRead() throws {
-    try export(WorkloadSamples.workloads())
+    try export(DefinitionSamples.definitions())
     let names = try entries()
     #expect(
       names == [
@@ -49,7 +49,7 @@ import Testing
 
   @Test(arguments: [31, 32, 33, 70]) func exportWritesEveryFileOfEveryBatch(count: Int) throws {
     let apps = (0..<count).map { #"{"id":"/a\#($0)"}"# }.joined(separator: ",")
-    try export(WorkloadSamples.workloads(apps: #"{"apps":[\#(apps)]}"#))
+    try export(DefinitionSamples.definitions(apps: #"{"apps":[\#(apps)]}"#))
     let expected = (0..<count).map { "apps/a\($0).json" }.sorted()
     #expect(try entries().filter { $0.hasPrefix("apps/") } == expected)
   }
@@ -58,16 +58,16 @@ import Testing
     try FileManager.default.createDirectory(
       atPath: path + "/apps/kafka.json", withIntermediateDirectories: true)
     let error = #expect(throws: ForgeError.self) {
-      try export(WorkloadSamples.workloads(), force: true)
+      try export(DefinitionSamples.definitions(), force: true)
     }
     #expect(error?.subject == path + "/apps/kafka.json")
     #expect(try entries() == ["apps", "apps/kafka.json"])
   }
 
   @Test func existingExportIsReplacedOnlyWithForce() throws {
-    try export(WorkloadSamples.workloads())
+    try export(DefinitionSamples.definitions())
     try Data().write(to: URL(filePath: path + "/apps/notes.txt"))
-    let later = WorkloadSamples.workloads(apps: #"{"apps":[{"id":"/new"}]}"#, jobs: nil)
+    let later = DefinitionSamples.definitions(apps: #"{"apps":[{"id":"/new"}]}"#, jobs: nil)
     let error = #expect(throws: ForgeError.self) { try export(later) }
     #expect(error?.category == .refused)
     try export(later, force: true)
@@ -90,7 +90,7 @@ import Testing
     try Data().write(to: URL(filePath: other + "/mine.json"))
     try files.createSymbolicLink(atPath: path + "/apps", withDestinationPath: other)
     let error = #expect(throws: ForgeError.self) {
-      try export(WorkloadSamples.workloads(), force: true)
+      try export(DefinitionSamples.definitions(), force: true)
     }
     #expect(error?.category == .configuration)
     #expect(try files.contentsOfDirectory(atPath: other) == ["mine.json"])

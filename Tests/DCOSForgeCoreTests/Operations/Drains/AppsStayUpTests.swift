@@ -30,7 +30,7 @@ import Testing
       ($0.check, $0.isPod, $0.isOnePerAgent, $0.startup) = (check, isPod, true, .seconds(150))
     }
     let report = try bench.run(restart(bench))
-    #expect(report.status == .success && report.plan.apps.map(\.gap) == [nil])
+    #expect(report.status == .success && report.plan.outlooks.map(\.gap) == [nil])
     #expect(bench.fewestServing("web") == 1 && bench.serving("web") == 2)
     #expect(bench.closedAgents == [])
   }
@@ -54,15 +54,18 @@ import Testing
       let drawn = (0...draw.index(below: 4)).map { _ in draw.index(below: 3) }
       try bench.deploy(name, on: isOnePerAgent ? Set(drawn).sorted() : drawn) {
         $0.isOnePerAgent = isOnePerAgent
-        $0.check = SimulatedApp.Check.allCases[draw.index(below: 3)]
+        $0.check = SimulatedApp.Check.allCases[draw.index(below: 4)]
         ($0.isPod, $0.isResident) = (draw.chance(percent: 30), draw.chance(percent: 25))
         $0.minimumHealthCapacity = draw.chance(percent: 30) ? 0.5 : 1
         $0.startup = .seconds(1 + draw.index(below: 120))
       }
     }
-    let report = try bench.run(restart(bench))
-    #expect(report.firstFailure == nil && report.plan.apps.count == 3 && bench.closedAgents == [])
-    for app in report.plan.apps {
+    // Replicas with volumes that share an agent may make a majority.
+    let isRefused = try !bench.plan(restart(bench)).refusals.isEmpty
+    let report = try bench.run(restart(bench, allowsDowntime: isRefused))
+    #expect(
+      report.firstFailure == nil && report.plan.outlooks.count == 3 && bench.closedAgents == [])
+    for app in report.plan.outlooks {
       let name = String(app.id.dropFirst())
       let isAnnounced = report.plan.losses.contains { $0.key.object == .app(app.id) }
       #expect(bench.fewestServing(name) ?? 0 >= max(app.floor, isAnnounced ? 0 : 1), "\(app)")
@@ -119,7 +122,7 @@ import Testing
       request = Request(drains: true)
     }
     let report = try bench.run(request)
-    #expect(report.firstFailure == nil && report.plan.apps.map(\.gap) == [nil])
+    #expect(report.firstFailure == nil && report.plan.outlooks.map(\.gap) == [nil])
     #expect(bench.fewestServing("web") == 1)
     #expect(bench.closedAgents == (work == .drain ? agent : []))
   }
@@ -162,8 +165,7 @@ import Testing
       "/db will be down until lxb003 is back: its volumes cannot move",
       "/cron will be down until Marathon starts its only replica again",
       "/short may be down: it is already short, with 1 of 2 replicas ready",
-      "Apps that stay up:\n  /web: at least 1 of 2 replicas, judged by ports and age",
-      "not Marathon's, so ended without asking: task-0-of-lxb002 of batch",
+      "Workloads that stay up:\n  /web: at least 1 of 2 replicas, judged by ports and age",
     ] {
       #expect(text.contains(line))
     }
@@ -172,15 +174,15 @@ import Testing
 
   @Test func planCountsAReplicaThatMovesBesideOneThatCannot() throws {
     let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
-    var app = MarathonApp(id: "/web", instances: 2, replicas: [])
+    var app = Workload(.app, "/web", wanted: 2, members: [])
     var departures: [IPv4Address: Departure] = [:]
     for (index, agent) in bench.spec.nodes(.agent).prefix(2).enumerated() {
-      app.replicas.append(.init(id: "\(index)", .ready, on: agent.address))
+      app.members.append(.init(id: "\(index)", .ready, on: agent.address))
       var departure = Departure(agent.name, at: agent.address)
       (departure.returns, departure.isLast) = (false, index == 1)
       departures[agent.address] = departure
     }
-    #expect(AppOutlook(app, departures, allowsDowntime: false)?.floor == 0)
+    #expect(WorkloadOutlook(app, departures, allowsDowntime: false)?.floor == 0)
   }
 
   @Test func planOfDCOS111AnnouncesOnlyTheAppsWhoseReplicasMayShareAnAgent() throws {
@@ -188,7 +190,7 @@ import Testing
     try bench.deploy("spread", on: [0, 1]) { $0.isOnePerAgent = true }
     try bench.deploy("gathered", on: [0, 0])
     let report = try bench.run(restart(bench))
-    #expect(report.plan.apps.map { $0.gap?.prefix(11) } == ["may be down", nil])
+    #expect(report.plan.outlooks.map { $0.gap?.prefix(11) } == ["may be down", nil])
     #expect(report.status == .success && bench.fewestServing("spread") == 1)
   }
 
@@ -206,7 +208,7 @@ import Testing
   private func stuck(on version: DCOSVersion) throws -> Bench {
     let bench = try Bench.installed(on: version)
     try bench.deploy("web", on: [0, 0])
-    bench.cluster.change { $0.marathon.fullAgents = Set(bench.spec.nodes[5...].map(\.address)) }
+    bench.cluster.change { $0.marathon.unoffered = Set(bench.spec.nodes[5...].map(\.address)) }
     return bench
   }
 
@@ -217,7 +219,7 @@ import Testing
     let report = try bench.run(Request(.power(.restart, bench.agents), force: force))
     let error = try #require(report.firstFailure)
     #expect(report.status == .timeout && report.elapsed < .seconds(420))
-    #expect(error.summary.contains("/web") && error.observed.contains("not enough CPUs"))
+    #expect(error.summary.contains("/web") && error.observed.contains("ready; Marathon"))
     #expect(error.advice.contains("--allow-downtime"))
     #expect(bench.fewestServing("web") == 1 && bench.closedAgents == [])
     #expect(bench.objects(of: "shut-down-domain").isEmpty)
@@ -253,7 +255,8 @@ import Testing
     try bench.deploy("pinned", on: [0, 0]) { $0.agents = [Samples.spec.nodes[4].address] }
     try bench.deploy("web", on: [0, 0])
     let report = try bench.run(restart(bench, allowsDowntime: true))
-    #expect(report.status == .success && report.plan.apps.allSatisfy { $0.gap != nil })
+    #expect(
+      report.status == .success && report.plan.outlooks.map { $0.gap != nil } == [true, false])
     #expect(bench.fewestServing("pinned") == 0 && bench.fewestServing("web") == 1)
   }
 
@@ -283,7 +286,7 @@ import Testing
     try bench.deploy("web", on: [0, 1])
     bench.cluster.powerOff(bench.agents[1])
     let plan = try bench.plan(Request(.power(.restart, [bench.agents[0]])))
-    #expect(plan.apps.map(\.ready) == [1])
+    #expect(plan.outlooks.map(\.ready) == [1])
     let report = try bench.run(Request(.power(.restart, [bench.agents[1]])))
     #expect(report.status == .success && report.elapsed < .seconds(180))
   }
@@ -322,10 +325,12 @@ import Testing
 
   @Test func runThatBeginsWhileAReplicaStartsWaitsForIt() throws {
     let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
-    try bench.deploy("web", on: [0, 1]) { ($0.isOnePerAgent, $0.startup) = (true, .seconds(150)) }
-    for agent in bench.agents.prefix(2) {
-      #expect(try bench.run(Request(.power(.stop, [agent]))).status == .success)
+    try bench.deploy("web", on: [0]) { ($0.isOnePerAgent, $0.startup) = (true, .seconds(150)) }
+    bench.cluster.change {
+      $0.marathon.replicated["web"]?.instances = 2
+      $0.launchReplicas()
     }
+    #expect(try bench.run(Request(.power(.stop, [bench.agents[0]]))).status == .success)
     #expect(bench.fewestServing("web") == 1)
   }
 
@@ -338,6 +343,8 @@ import Testing
       $0.marathon.replicated["web"]?.instances = 2
       $0.launchReplicas()
     }
+    bench.cluster.change { $0.marathon.replicated["web"]?.agents = nil }
+    bench.cluster.change { $0.marathon.unoffered = Set(bench.spec.nodes[5...].map(\.address)) }
     let report = try bench.run(Request(.power(.stop, [bench.agents[0]])))
     #expect(report.status == .timeout && bench.fewestServing("web") == 1)
   }

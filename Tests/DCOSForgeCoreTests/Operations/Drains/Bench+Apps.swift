@@ -90,6 +90,19 @@ extension Bench {
     }.value
   }
 
+  /// Runs the request, and changes the world once its plan is made.
+  func run(
+    _ request: Request, afterPlanning change: @escaping @Sendable (inout SimulatedWorld) -> Void
+  )
+    throws -> RunReport
+  {
+    let wanted = wanted
+    return try Simulation.run(on: cluster) { cluster in
+      try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
+        .run(delegate: UnattendedDelegate(beforeRun: { cluster.change(change) }))
+    }.value
+  }
+
   func health() throws -> ClusterHealth {
     let wanted = wanted
     return try Simulation.run(on: cluster) { cluster in

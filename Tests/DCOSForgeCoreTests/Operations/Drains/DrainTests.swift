@@ -128,7 +128,10 @@ import Testing
 
   @Test func drainThatCannotEndLeavesNoRecord() throws {
     let bench = try Bench.installed(on: DCOSVersion(2, 2, 1))
-    try bench.deploy("web", on: [1, 1]) { $0.agents = [Samples.spec.nodes[5].address] }
+    try bench.deploy("web", on: [1, 1])
+    bench.cluster.change {
+      $0.marathon.unoffered = Set([4, 6].map { Samples.spec.nodes[$0].address })
+    }
     #expect(try bench.run(Request(.drain([agent], reason: nil))).status == .timeout)
     #expect(try bench.closedAgents == [] && bench.metadata("\(agent)").drain == nil)
   }

@@ -376,7 +376,8 @@ import Testing
     let diagnosis = try Simulation.run(on: cluster) { cluster in
       let context = cluster.context(of: spec)
       var found = await Diagnose(spec, keys: keys, context: context, redaction: Redaction()).run()
-      found.health = await Status(spec, keys: keys, context: context).addingDrift(to: found.health)
+      found.health = await Status(spec, keys: keys, context: context).addingDriftAndWorkloads(
+        to: found.health)
       return found
     }.value
     #expect(DiagnosisResult(spec, diagnosis, at: 0).lines.contains { $0.contains(Self.drift) })

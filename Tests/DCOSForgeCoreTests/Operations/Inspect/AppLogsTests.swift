@@ -133,7 +133,9 @@ import Testing
   func unknownAppIsRefusedWithTheNearestName(_ name: String) throws {
     addAppWithoutTasks()
     let error = try #require(#expect(throws: ForgeError.self) { try read(name) })
-    #expect(error.summary == "Marathon has no such app or pod" && error.category == .configuration)
+    #expect(
+      error.summary == "no app, pod, job or service has this name"
+        && error.category == .configuration)
     #expect(error.advice.contains("did you mean /prod/web?"))
   }
 

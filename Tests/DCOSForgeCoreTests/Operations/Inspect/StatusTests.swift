@@ -188,7 +188,7 @@ import Testing
     }
   }
 
-  @Test(arguments: Wait.Goal.allCases)
+  @Test(arguments: Wait.Goal.allCases.filter { $0 != .apps })
   func waitReachesItsGoalOrTimesOutNamingWhatIsMissing(_ goal: Wait.Goal) throws {
     let cluster = try up(34)
     let fault = Fault.componentFails(

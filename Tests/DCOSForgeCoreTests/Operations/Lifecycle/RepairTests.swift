@@ -67,7 +67,8 @@ import Testing
     bench.cluster.plant(.dnsmasqDies)
     #expect(try problems(bench).map(\.resolution) == [.restartDNS])
     let report = try repair(bench)
-    #expect(report.status == .success && report.plan.steps.map(\.id.kind) == [.network, .health])
+    #expect(report.status == .success)
+    #expect(report.plan.steps.map(\.id.kind) == [.network, .health, .workloads])
   }
 
   @Test(arguments: ["docker.service", "dcos-mesos-slave.service", "dcos-rexray.service"])

@@ -245,7 +245,7 @@ import Testing
     #expect(error?.next.map(\.action) == [.edit])
     bench.spec.nodes.removeLast()
     let delegate = UnattendedDelegate()
-    try on(bench) { try await $0.restore("old", delegate: delegate) }
+    _ = try on(bench) { try await $0.restore("old", delegate: delegate) }
     #expect(
       delegate.shown.withLock(\.self).map(\.key).contains(.init(.detach, .vm, of: agent.name)))
     #expect(try bench.plan().keptDisks.map(\.node) == [agent.name])

@@ -260,8 +260,8 @@ import Testing
   @Test func dcosforgesTestAppsAreNotCountedAsWorkloads() {
     let own = #"{"id":"/dcosforge-trial-up-1-0","labels":{"DCOSFORGE_TRIAL":"up-1"}}"#
     let body = #"{"apps":[\#(own),{"id":"/dcosforge-trial-mine"}]}"#
-    let workloads = Workloads(apps: Array(body.utf8), pods: nil, groups: nil, jobs: nil)
-    #expect(workloads.definitions.map(\.id) == ["/dcosforge-trial-mine"])
+    let definitions = Definitions(apps: Array(body.utf8), pods: nil, groups: nil, jobs: nil)
+    #expect(definitions.all.map(\.id) == ["/dcosforge-trial-mine"])
     #expect(TrialRequest.owns(task: "dcosforge-trial-up-1-0.4f2a"))
     #expect(!TrialRequest.owns(task: "dcosforge-trial-mine.4f2a"))
   }

@@ -44,7 +44,7 @@ import Testing
     #expect(try bench.power(.stop).plan.steps.isEmpty)
     let report = try bench.power(.start)
     #expect(report.status == .success && bench.cluster.state.ensemble.isComplete)
-    #expect(report.records.last?.step.id.kind == .health)
+    #expect(report.records.suffix(2).map(\.step.id.kind) == [.health, .workloads])
   }
 
   @Test func startStartsTheOtherVMsBeforeItReportsANodeWithoutAVM() throws {
@@ -172,7 +172,7 @@ import Testing
     let report = try bench.up()
     #expect(report.status == .success)
     let kinds = Dictionary(grouping: report.plan.steps, by: \.id.kind).mapValues(\.count)
-    #expect(kinds == [.start: 7, .reachable: 7, .filter: 7, .quorum: 1, .health: 1])
+    #expect(kinds == [.start: 7, .reachable: 7, .filter: 7, .quorum: 1, .health: 1, .workloads: 1])
     #expect(
       report.records.filter { $0.step.id.kind == .start }.allSatisfy { $0.ended < .seconds(5) })
     #expect(bench.cluster.state.changes == healthy.changes + 7)

@@ -33,7 +33,7 @@ struct Judge {
     try checkContent()
     try checkSnapshots()
     try checkRecords()
-    try checkApps()
+    try checkWorkloads()
     if run.succeeded { try checkSuccess() }
     if command.isUndo { try checkUndo() }
   }
@@ -117,22 +117,6 @@ struct Judge {
       else {
         throw Violation("spoils a snapshot without calling that an erasure", part.record.name)
       }
-    }
-  }
-
-  // MARK: apps
-
-  private func checkApps() throws(Violation) {
-    // These commands take everything down, and no plan can name the apps without Marathon.
-    guard !["destroy", "snapshot"].contains(command.name), before.elected?.isRecovered == true,
-      before.faults.isEmpty
-    else { return }
-    for (name, app) in before.marathon.replicated {
-      let minimum = min(app.instances - 1, before.servingCount(of: app))
-      guard after.marathon.replicated[name]?.fewestServing ?? 0 < minimum,
-        !listed.contains(Loss.Key(.interrupt, .app("/" + name), of: nil))
-      else { continue }
-      throw Violation("takes an app below its minimum without saying so", name)
     }
   }
 

@@ -107,11 +107,9 @@ struct OperatorCommand: Sendable {
       destroy.keys = keys
       try await destroy.run(delegate: delegate)
     case ("snapshot", "create"):
-      try await snapshots.create(words[2], delegate: delegate)
-      try await snapshots.awaitHealth()
+      try await snapshots.awaitHealth(after: snapshots.create(words[2], delegate: delegate))
     case ("snapshot", "restore"):
-      try await snapshots.restore(words[2], delegate: delegate)
-      try await snapshots.awaitHealth()
+      try await snapshots.awaitHealth(after: snapshots.restore(words[2], delegate: delegate))
     case ("snapshot", "delete"): try await snapshots.delete(words[2], delegate: delegate)
     case ("plan", _), ("logs", _), ("events", _), ("disks", nil), ("wait", _),
       ("snapshot", "list"), ("status", _), ("services", _), ("repair", nil):

@@ -63,8 +63,15 @@ extension RandomOperator {
 
   func checkWaits(_ run: SimulationRun.CommandRun) throws(Violation) {
     let errors = (run.report?.records.compactMap(\.failure) ?? []) + [run.error].compactMap(\.self)
+    // Only a plan that could ask Marathon can announce an app whose volume is lost.
+    let world = cluster.state
+    let isVolumeLost = world.marathon.residents.values.contains {
+      world.node($0.agent)?.residentVolumes.contains($0.volume) != true
+    }
+    let isUnannounced = isVolumeLost && run.report?.plan.outlooks.isEmpty != false
     let timeouts = errors.filter {
       $0.category == .timeout && !$0.summary.hasPrefix("stopped waiting")
+        && !($0.code == .workloadNotBack && isUnannounced)
     }
     guard let timeout = timeouts.first, !needsOperator else {
       return

@@ -52,12 +52,7 @@ struct RandomOperator {
     scenario.beginning = .healthy
     driver = SimulationDriver(rehearsal, scenario, rehearsal.healthyCluster())
     PlantedContent.plant(on: driver.cluster)
-    if !seed.isMultiple(of: 2) {
-      var app = SimulatedApp(instances: 2, startup: .seconds(100), isPod: seed % 8 > 4)
-      app.check = SimulatedApp.Check.allCases[Int(seed / 2 % 3)]
-      app.isOnePerAgent = seed % 4 == 1
-      driver.cluster.change { $0.deploy(app, as: "web") }
-    }
+    if !seed.isMultiple(of: 2) { driver.cluster.change { $0.deployWorkloads(drawnBy: seed) } }
     backups = OperatorBackups(of: driver.cluster, rehearsal.spec)
   }
 

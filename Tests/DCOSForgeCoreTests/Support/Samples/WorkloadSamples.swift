@@ -1,39 +1,42 @@
+@testable import ForgeModel
 @testable import ForgeNodeProtocol
 
-/// Handwritten responses in the formats of Marathon 1.9 and Metronome 0.6.
+/// Answers of Marathon and Mesos around the entries that a test gives.
 enum WorkloadSamples {
-  static let apps = #"""
-    {"apps":[
-      {"id":"/prod/web","cmd":"echo Grüße 日本語 \ud83d\ude00","cpus":0.1,"mem":128.0,
-       "backoffFactor":1.15,"instances":2,"env":{"version":"1","TOKEN":{"secret":"token"}},
-       "labels":{"ICON":"https://downloads.mesosphere.com/icon.png"},
-       "portDefinitions":[{"port":10000,"name":"default","protocol":"tcp"}],
-       "container":{"type":"MESOS","volumes":[{"persistent":{"size":9007199254740993}}]},
-       "version":"2020-05-28T21:21:05.064Z","versionInfo":{"lastScalingAt":"2020-05-28T21:21:05Z"},
-       "tasksStaged":0,"tasksRunning":2,"tasksHealthy":0,"tasksUnhealthy":0,"deployments":[]},
-      {"id":"/kafka","cmd":"curl -O downloads.dcos.io/x && ./scheduler",
-       "env":{"KAFKA_URI":"https://downloads.mesosphere.com/kafka/assets/kafka.tgz"},
-       "labels":{"DCOS_PACKAGE_NAME":"kafka","DCOS_PACKAGE_VERSION":"2.3.0"}}]}
-    """#
-  static let pods = #"""
-    [{"id":"/prod/pair","version":"2020-05-28T21:21:05.064Z","scaling":{"kind":"fixed"},
-      "containers":[{"name":"a","artifacts":[{"uri":"http://downloads.mesosphere.io/a.zip"}]}]}]
-    """#
-  static let groups = #"""
-    {"id":"/","apps":[{"id":"/kafka"}],"pods":[],"dependencies":[],"groups":[
-      {"id":"/prod","apps":[{"id":"/prod/web"}],"pods":[{"id":"/prod/pair"}],"enforceRole":true,
-       "dependencies":["/kafka"],"version":"2020-05-28T21:21:05.064Z",
-       "groups":[{"id":"/prod/empty"}]}]}
-    """#
-  static let jobs = #"""
-    [{"id":"nightly","run":{"cmd":"true","mem":32.0},"historySummary":{"successCount":1},
-      "schedules":[{"id":"default","cron":"0 3 * * *","nextRunAt":"2020-05-29T03:00:00.000+0000"}]},
-     {"id":"once","run":{"cmd":"true"},"schedules":[]}]
-    """#
+  static let app = """
+    {"id":"/web","instances":2,"cpus":0.1,"mem":32.0,"requirePorts":true,\
+    "portDefinitions":[{"port":80,"name":"http"}],"upgradeStrategy":{"minimumHealthCapacity":0.5},\
+    "healthChecks":[{"gracePeriodSeconds":300,"maxConsecutiveFailures":3}],\
+    "tasks":[{"id":"web.1","state":"TASK_RUNNING","host":"10.1.1.13","ports":[80]}]}
+    """
+  static let tasks = """
+    {"get_tasks":{"completed_tasks":[{"task_id":{"value":"a"},"framework_id":{"value":"F"},\
+    "agent_id":{"value":"S"},"state":"TASK_FAILED","statuses":[{"timestamp":1704067200.5}],\
+    "resources":[{"name":"ports","ranges":{"range":[{"begin":80,"end":80}]}}]}]}}
+    """
 
-  static func workloads(apps: String? = Self.apps, jobs: String? = Self.jobs) -> Workloads {
-    Workloads(
-      apps: apps.map { Array($0.utf8) }, pods: Array(pods.utf8), groups: Array(groups.utf8),
-      jobs: jobs.map { Array($0.utf8) })
+  static func output(
+    apps: String = "", pods: String = "", queue: String = "", deployments: String = "",
+    agents: String = "", frameworks: String = ""
+  ) -> CommandResult {
+    let answers: [(ClusterQuery.Request.Kind, String)] = [
+      (.appStatus, #"{"apps":[\#(apps)]}"#), (.podStatus, "[\(pods)]"),
+      (.queue, #"{"queue":[\#(queue)]}"#), (.deployments, "[\(deployments)]"),
+      (.summary, #"{"slaves":[\#(agents)],"frameworks":[\#(frameworks)]}"#), (.master, "{}"),
+    ]
+    let url = "http://10.1.1.49:5050/"
+    let text = ClusterQuery.text(answers.map { ($0, HTTPResult(url: url, text: $1)) })
+    return CommandResult(status: .exited(0), standardOutput: text)
+  }
+
+  /// Returns the Mesos leader's list of these agents.
+  static func agents(_ entries: [String]) throws -> AgentsReport {
+    let url = "http://10.1.1.49:5050/"
+    let text = AgentsReport.text(
+      master: HTTPResult(url: url, text: "{}"),
+      slaves: HTTPResult(url: url, text: #"{"slaves":[\#(entries.joined(separator: ","))]}"#))
+    let master = Samples.spec.nodes(.master)[0]
+    return try AgentsRequest(at: master.address)
+      .report(of: CommandResult(status: .exited(0), standardOutput: text), on: master.name)
   }
 }

@@ -45,23 +45,24 @@ func makeDrainPlanningBenchmark(agents count: Int) -> () throws -> Int {
         + #""startedAt":"\#(time)","healthCheckResults":[{"alive":true,"lastSuccess":"\#(time)"}]}"#
     }
     return #"{"id":"/a\#(app)","instances":\#(places.count),"healthChecks":[{}],"#
+      + #""cpus":1,"constraints":[["hostname","UNIQUE"]],"#
       + #""tasks":[\#(tasks.joined(separator: ","))]}"#
   }
-  let output = ClusterQuery.text([
-    (.appStatus, HTTPResult(url: "", text: #"{"apps":[\#(apps.joined(separator: ","))]}"#)),
-    (.podStatus, HTTPResult(url: "", text: "[]")), (.queue, HTTPResult(url: "", text: "{}")),
-  ])
+  let output = WorkloadSamples.output(apps: apps.joined(separator: ","))
+  let room = agents.map {
+    #"{"id":"\#($0.name)","hostname":"\#($0.address)","active":true,"resources":{"cpus":20}}"#
+  }
   let complete = Samples.complete(wanted)
   return {
-    let result = CommandResult(status: .exited(0), standardOutput: output)
-    var apps = try AppsReport(result, on: wanted.spec.nodes[1]).apps
-    let open = Set(apps.flatMap(\.portsToProbe))
-    for index in apps.indices { apps[index].judge(openPorts: open) }
+    var report = try WorkloadsReport(output, on: wanted.spec.nodes[1])
+    report.judge(answers: [:])
+    var listing = WorkloadListing(report.workloads, at: 0)
+    listing.agents = try WorkloadSamples.agents(room)
     var observed = complete
-    observed.apps = .success(apps)
+    observed.workloads = .success(listing)
     let plan = Planner(wanted, observed: observed, Request(.power(.restart, agents.map(\.name))))
       .plan()
     #expect(!PlanResult(wanted.spec, plan).lines.isEmpty)
-    return plan.apps.count { $0.gap == nil }
+    return plan.outlooks.count { $0.gap == nil }
   }
 }

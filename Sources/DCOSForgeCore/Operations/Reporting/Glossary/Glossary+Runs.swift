@@ -54,6 +54,7 @@ extension Glossary {
     packet-filter: a node's packet filter is not in force, or is out of date
     wipe-unfinished: a confirmed wipe was interrupted
     volume-missing: one of the VM's disks is not in its pool
+    persistent-volume-lost: an app or pod waits for a persistent volume that no agent has
     half-installed: DC/OS is partly installed, or installed for another role
     foreign-object: an unmanaged object has a name or UUID that the cluster needs
     network: the network is stopped, missing, or lacks a static host
@@ -85,11 +86,12 @@ extension Glossary {
     backup-corrupt: the backup is truncated or corrupt
     changed-by-hand: a node's DC/OS configuration has a change that `genconf/` lacks
     database-down: a database of the masters does not respond
-    drain-gave-up: a drain stopped waiting for an app, for Marathon or for its agent
+    drain-gave-up: a drain stopped waiting for a workload, for Marathon or for its agent
     host-key-unknown: ssh does not know the host's key yet
     is-directory: the path is a directory, not a file
     open-permissions: other users can access a private file or directory
     tasks-lost: an agent did not recover its state after an upgrade
+    workload-not-back: a workload that the command has disturbed is not ready again
     """)
 
   static let losses = Section(

@@ -1,24 +1,30 @@
+import ForgeHealth
 import ForgeNodeProtocol
 
-/// A Marathon app or pod in `services`.
+/// A workload in `services`.
 struct AppRecord: Encodable, Sendable {
   var id: String
   var kind: String
   var instances: Int
   var running: Int
-  /// The replicas that pass their health checks, or nil if there are no checks.
+  /// The members that pass their checks, or nil if there are no checks.
   var healthy: Int?
-  /// The replicas that Marathon has yet to launch.
+  /// The members that its scheduler has yet to launch.
   var waiting: Int
+  /// Why it is short, or that a job's last run has failed.
   var reason: String?
 
-  init(_ app: MarathonApp) {
-    id = app.id
-    kind = app.isPod ? "pod" : "app"
-    instances = app.instances
-    running = app.replicas.count(where: \.isRunning)
-    healthy = app.hasHealthChecks ? app.readyCount : nil
-    waiting = app.queued
-    reason = app.waitReason
+  init(_ workload: Workload, in listing: WorkloadListing, _ agents: WorkloadHealth.Agents) {
+    let health = WorkloadHealth(workload, in: listing, agents)
+    id = workload.name
+    kind = workload.kind.rawValue
+    instances = workload.wanted
+    running = workload.members.count(where: \.isRunning)
+    healthy = workload.checks.isEmpty && workload.schedulerApp == nil ? nil : health.ready
+    waiting = workload.queue?.count ?? 0
+    reason =
+      workload.kind == .job
+      ? workload.lastFailure?.message
+      : health.isOverdue && !health.isRefused ? health.cause : workload.queue?.reason
   }
 }

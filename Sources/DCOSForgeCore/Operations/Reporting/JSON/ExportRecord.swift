@@ -9,11 +9,11 @@ package struct ExportRecord: Encodable, Sendable {
     package var id: String
     /// The path relative to the export directory.
     package var path: String
-    /// The package's name and version, if Cosmos installed the workload.
+    /// The package's name and version, if Cosmos installed the definition.
     package var packageName: String?
-    /// The servers of DC/OS's former vendor that the workload refers to and that are shut down.
+    /// The servers of DC/OS's former vendor that the definition refers to and that are shut down.
     package var goneHosts: [String]
-    /// The vendor's servers that the workload refers to and that are probably shut down.
+    /// The vendor's servers that the definition refers to and that are probably shut down.
     package var probablyGoneHosts: [String]
   }
 
@@ -21,20 +21,20 @@ package struct ExportRecord: Encodable, Sendable {
   package var cluster: String
   package var directory: String
   package var files: [File]
-  /// The reason for each kind of workload that could not be exported.
+  /// The reason for each kind of definition that could not be exported.
   package var missing: [String: String] = [:]
 
-  package init(_ spec: ClusterSpec, _ workloads: Workloads, directory: String) {
+  package init(_ spec: ClusterSpec, _ definitions: Definitions, directory: String) {
     cluster = spec.name
     self.directory = directory
-    files = workloads.definitions.map { workload in
-      let hosts = workload.vendorHosts
+    files = definitions.all.map { definition in
+      let hosts = definition.vendorHosts
       return File(
-        kind: workload.kind.rawValue, id: workload.id, path: workload.path,
-        packageName: workload.packageName,
+        kind: definition.kind.rawValue, id: definition.id, path: definition.path,
+        packageName: definition.packageName,
         goneHosts: hosts.filter { $0.isKnownGone }.map(\.rawValue),
         probablyGoneHosts: hosts.filter { !$0.isKnownGone }.map(\.rawValue))
     }
-    for (kind, reason) in workloads.failures { missing[kind.rawValue] = reason }
+    for (kind, reason) in definitions.failures { missing[kind.rawValue] = reason }
   }
 }

@@ -82,9 +82,13 @@ package struct ServiceListingRecord: Encodable, Sendable {
   package var agents: [Agent]
   /// The apps and pods, or nil if Marathon did not answer.
   var apps: [AppRecord]?
+  /// The jobs, and the members of the other frameworks' services.
+  var others: [AppRecord]?
 
-  package init(_ spec: ClusterSpec, _ listing: ServicesReport, apps: [MarathonApp]? = nil) {
-    self.apps = apps?.map(AppRecord.init)
+  init(_ spec: ClusterSpec, _ listing: ServicesReport, apps: [AppRecord]? = nil) {
+    let marathons = [Workload.Kind.app, .pod].map(\.rawValue)
+    self.apps = apps?.filter { marathons.contains($0.kind) }
+    others = apps?.filter { !marathons.contains($0.kind) }
     cluster = spec.name
     leader = listing.leader
     services = listing.services.map {

@@ -1,6 +1,7 @@
 package import ForgeEngine
 package import ForgeEvents
 package import ForgeModel
+import ForgeNodeProtocol
 package import ForgePlanning
 import ForgeSupport
 
@@ -42,9 +43,13 @@ package struct PlanRecord: Codable, Sendable {
     enum CodingKeys: String, CodingKey { case kind, object, node, detail, app, size = "size_bytes" }
   }
 
-  /// A Marathon app or pod with replicas on the agents whose tasks the plan ends.
+  /// A workload with members on the agents whose tasks the plan ends.
   package struct App: Codable, Sendable {
     package var id: String
+    /// One of `app`, `pod`, `job` and `service`.
+    package var kind: String
+    /// What its members are judged by.
+    package var signal: String
     package var instances: Int
     package var ready: Int
     /// The fewest ready replicas that the run leaves.
@@ -105,8 +110,10 @@ package struct PlanRecord: Codable, Sendable {
         kind: $0.key.kind.rawValue, object: $0.key.object.name, node: $0.key.node?.description,
         detail: $0.detail, app: $0.app, size: $0.size?.bytes)
     }
-    let outlooks = plan.apps.map {
-      App(id: $0.id, instances: $0.instances, ready: $0.ready, minimum: $0.floor, gap: $0.gap)
+    let outlooks = plan.outlooks.map {
+      App(
+        id: $0.id, kind: $0.kind.rawValue, signal: $0.signal, instances: $0.wanted, ready: $0.ready,
+        minimum: $0.floor, gap: $0.gap)
     }
     apps = outlooks.isEmpty ? nil : outlooks
     kept = plan.keptDisks.map(KeptDisksRecord.Disk.init)

@@ -46,6 +46,16 @@ package struct StatusRecord: Codable, Sendable {
     package var reason: String?
   }
 
+  package struct Workload: Codable, Sendable {
+    package var name: String
+    /// One of `app`, `pod`, `job` and `service`.
+    package var kind: String
+    package var wanted: Int
+    package var ready: Int
+    /// Why it is short, if it has been for longer than a start takes.
+    package var cause: String?
+  }
+
   package var schema = 2
   package var cluster: String
   /// The time of the reading, in milliseconds since the Unix epoch.
@@ -71,6 +81,8 @@ package struct StatusRecord: Codable, Sendable {
   package var runningCommands: [String]?
   /// The agents that take no tasks or may take none, although `drain` does not keep them out.
   package var closedAgents: [String]?
+  /// The workloads that want members, or nil if they were not read.
+  package var workloads: [Workload]?
   /// The masters, then the agents, then the bootstrap node.
   package var nodes: [Node]
 
@@ -93,6 +105,11 @@ package struct StatusRecord: Codable, Sendable {
     runningCommands = busy.isEmpty ? nil : busy
     let closed = health.nodes.filter { $0.drain == nil && $0.isClosed }.map(\.node.description)
     closedAgents = closed.isEmpty ? nil : closed
+    workloads = health.workloads?.map {
+      Workload(
+        name: $0.name, kind: $0.kind.rawValue, wanted: $0.wanted, ready: $0.ready,
+        cause: $0.isOverdue ? $0.cause : nil)
+    }
     cause = health.firstCause.map { cause in
       Cause(
         node: cause.node.description, component: cause.component.rawValue,

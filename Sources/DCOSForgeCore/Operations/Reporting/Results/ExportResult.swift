@@ -5,35 +5,36 @@ import ForgeSupport
 
 package struct ExportResult: PrintedResult {
   private let spec: ClusterSpec
-  private let workloads: Workloads
+  private let definitions: Definitions
   private let directory: String
 
-  package init(_ spec: ClusterSpec, _ workloads: Workloads, directory: String) {
+  package init(_ spec: ClusterSpec, _ definitions: Definitions, directory: String) {
     self.spec = spec
-    self.workloads = workloads
+    self.definitions = definitions
     self.directory = directory
   }
 
-  package var record: ExportRecord { ExportRecord(spec, workloads, directory: directory) }
+  package var record: ExportRecord { ExportRecord(spec, definitions, directory: directory) }
 
   package var lines: [String] {
-    let counts = Workload.Kind.allCases.filter { workloads.failures[$0] == nil }.map { kind in
-      workloads.definitions.filter { $0.kind == kind }.count.of(kind.rawValue)
+    let counts = Definition.Kind.allCases.filter { definitions.failures[$0] == nil }.map { kind in
+      definitions.all.filter { $0.kind == kind }.count.of(kind.rawValue)
     }
     return ["Exported \(counts.joined(separator: ", ")) to \(directory)."] + hosts + packages
   }
 
   private var hosts: [String] {
     var table = Table(header: ["KIND", "ID", "HOST", "STATUS"])
-    for workload in workloads.definitions {
-      for host in workload.vendorHosts {
+    for definition in definitions.all {
+      for host in definition.vendorHosts {
         let status = host.isKnownGone ? "gone since 2023" : "probably gone"
-        table.add([workload.kind.rawValue, workload.id.printable, host.rawValue, status])
+        table.add([definition.kind.rawValue, definition.id.printable, host.rawValue, status])
       }
     }
     let rows = table.lines
     guard rows.count > 1 else {
-      return workloads.failures.isEmpty ? ["No exported definition uses Mesosphere's servers."] : []
+      return definitions.failures.isEmpty
+        ? ["No exported definition uses Mesosphere's servers."] : []
     }
     return ["", "Downloads from Mesosphere's servers will fail at the next restart:"] + rows
       + ["Copy the files from a running task's sandbox to your own server, and change the URLs."]
@@ -41,8 +42,8 @@ package struct ExportResult: PrintedResult {
 
   private var packages: [String] {
     var table = Table(header: ["ID", "PACKAGE"])
-    for workload in workloads.definitions {
-      if let name = workload.packageName { table.add([workload.id.printable, name.printable]) }
+    for definition in definitions.all {
+      if let name = definition.packageName { table.add([definition.id.printable, name.printable]) }
     }
     let rows = table.lines
     guard rows.count > 1 else { return [] }

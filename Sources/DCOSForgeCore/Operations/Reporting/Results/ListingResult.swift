@@ -1,3 +1,4 @@
+import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
@@ -61,14 +62,22 @@ package struct NodeListingResult: PrintedResult {
   }
 }
 
-/// The cluster's services, in the same table as `dcos service`, its capacity and its apps.
+/// The cluster's services, in the same table as `dcos service`, its capacity and its workloads.
 package struct ServiceListingResult: PrintedResult {
   private let spec: ClusterSpec
   private let listing: ServicesReport
-  private let apps: [MarathonApp]?
+  private let apps: [AppRecord]?
 
-  package init(_ spec: ClusterSpec, _ listing: ServicesReport, apps: [MarathonApp]? = nil) {
-    (self.spec, self.listing, self.apps) = (spec, listing, apps)
+  package init(
+    _ spec: ClusterSpec, _ listing: ServicesReport, workloads: WorkloadListing? = nil,
+    vms: [VMMetadata] = []
+  ) {
+    (self.spec, self.listing) = (spec, listing)
+    let agents = WorkloadHealth.Agents(of: spec, vms: vms)
+    apps = workloads.map { all in
+      all.workloads.filter { $0.kind != .service || $0.wanted > 0 }
+        .map { AppRecord($0, in: all, agents) }
+    }
   }
 
   package var record: ServiceListingRecord { ServiceListingRecord(spec, listing, apps: apps) }

@@ -33,7 +33,7 @@ package struct PlanResult: PrintedResult {
     var lines = overview + refusalLines
     let steps = Dictionary(grouping: plan.steps, by: \.id.node)
     let shared = steps[nil, default: []].filter { $0.id.hypervisor == nil }
-    let gates: [StepKind] = [.quorum, .health, .trial]
+    let gates: [StepKind] = [.quorum, .health, .trial, .workloads]
     lines += group("cluster", shared.filter { !gates.contains($0.id.kind) })
     for name in spec.hypervisors.map(\.name) {
       lines += group(
@@ -63,7 +63,11 @@ package struct PlanResult: PrintedResult {
     if case let losses = LossText(plan.losses).planned, !losses.isEmpty, plan.refusals.isEmpty {
       lines += losses + [""]
     }
-    if case let apps = Self.lines(stayingUp: plan.apps), !apps.isEmpty { lines += apps + [""] }
+    if case let apps = Self.lines(stayingUp: plan.outlooks), !apps.isEmpty,
+      plan.refusals.isEmpty
+    {
+      lines += apps + [""]
+    }
     if let kept = plan.keptDisks.summary {
       lines.append("\(kept); \(dcosforge: "disks") lists them.")
     }
@@ -77,12 +81,12 @@ package struct PlanResult: PrintedResult {
     return lines
   }
 
-  /// Returns the lines for the apps that have no gap. The others are among the losses.
-  package static func lines(stayingUp apps: [AppOutlook]) -> [String] {
-    let groups = apps.filter { $0.gap == nil }.gathered(by: \.promise).map { same in
+  /// Returns the lines for the workloads that have no gap. The others are among the outages.
+  package static func lines(stayingUp outlooks: [WorkloadOutlook]) -> [String] {
+    let groups = outlooks.filter { $0.gap == nil }.gathered(by: \.promise).map { same in
       "  \(same.map(\.id).joined(separator: ", ")): \(same[0].promise)"
     }
-    return groups.isEmpty ? [] : ["Apps that stay up:"] + groups
+    return groups.isEmpty ? [] : ["Workloads that stay up:"] + groups
   }
 
   /// The nodes and resources of a new cluster.

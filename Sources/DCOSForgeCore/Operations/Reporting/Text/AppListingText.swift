@@ -1,20 +1,20 @@
-package import ForgeNodeProtocol
 import ForgeSupport
 
-/// The table of Marathon's apps and pods.
-package struct AppListingText: Sendable {
-  package let lines: [String]
+/// The table of the workloads.
+struct AppListingText: Sendable {
+  let lines: [String]
 
-  package init(_ apps: [MarathonApp]) {
+  init(_ apps: [AppRecord]) {
     var table = Table(
       header: ["APP", "KIND", "RUNNING", "HEALTHY", "WAITING"], rightAligned: 2..<4)
-    for app in apps.map(AppRecord.init) {
-      let waiting = "\(app.waiting)" + (app.reason.map { ": \($0.printable)" } ?? "")
+    for app in apps {
+      let waiting = [app.waiting > 0 ? "\(app.waiting)" : nil, app.reason?.printable]
       table.add([
         app.id, app.kind, "\(app.running) of \(app.instances)",
-        app.healthy.map { "\($0) of \(app.instances)" } ?? "-", app.waiting > 0 ? waiting : "",
+        app.healthy.map { "\($0) of \(app.instances)" } ?? "-",
+        waiting.compactMap(\.self).joined(separator: ": "),
       ])
     }
-    lines = apps.isEmpty ? ["Marathon has no apps or pods."] : table.lines
+    lines = apps.isEmpty ? ["There are no apps, pods or jobs."] : table.lines
   }
 }

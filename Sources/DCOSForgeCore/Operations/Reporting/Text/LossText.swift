@@ -8,7 +8,14 @@ package struct LossText: Sendable {
 
   package init(_ losses: [Loss]) { self.losses = losses }
 
-  package var planned: [String] { lines("Losses:", losses) }
+  package var planned: [String] {
+    lines("Losses:", losses.filter { !$0.isOutage }) + outageLines
+  }
+
+  private var outageLines: [String] {
+    let outages = losses.filter(\.isOutage).map { "  \($0.detail)" }
+    return outages.isEmpty ? [] : ["Outages:"] + outages
+  }
 
   /// The lines for what a finished run has permanently removed.
   package var gone: [String] { lines("Gone:", losses.filter(\.key.kind.isPermanent)) }

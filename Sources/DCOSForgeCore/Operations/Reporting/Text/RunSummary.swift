@@ -29,7 +29,13 @@ package struct RunSummary: Sendable {
       }
       lines += ["Open the DC/OS dashboard with \(dcosforge: "endpoints --open")", ""]
     }
-    return lines + timeLines
+    return lines + timeLines + shortageLines
+  }
+
+  /// The lines for the workloads that the run leaves short. They come last, where they are seen.
+  private var shortageLines: [String] {
+    let lines = ShortageText(report.shortages).lines
+    return lines.isEmpty ? [] : [""] + lines
   }
 
   private func nodeTable(detailedBelow: Set<NodeName>) -> [String] {

@@ -48,10 +48,13 @@ package struct StatusText: Sendable {
   }
 
   private var noteLines: [String] {
-    let work = health.unfinishedWork(of: spec.name)
-    return SharedFailure.all(work + health.unfinishedWipes + health.notes, in: spec).flatMap {
+    let ids = Set(health.shortWorkloads.map(\.id))
+    let work = health.unfinishedWork(of: spec.name).filter { !ids.contains($0.subject) }
+    let notes = SharedFailure.all(work + health.unfinishedWipes + health.notes, in: spec).flatMap {
       ["note: \($0.headline)"] + $0.detailLines.map { "  " + $0 }
     }
+    return notes + ShortageText(health.shortWorkloads.compactMap(\.shortage)).lines
+      + (health.workloadsError.map { ["warning: the workloads are unknown: \($0)"] } ?? [])
   }
 
   var closingLines: [String] {
@@ -70,7 +73,7 @@ package struct StatusText: Sendable {
     let drained = health.nodes.filter { $0.drain?.isFinished == true }.map(\.node)
     return "\(spec.name) \(health.verdict.rawValue)" + (cause.map { ": \($0)" } ?? "")
       + (health.unfinishedWipes.isEmpty ? "" : "; a wipe is unfinished")
-      + health.unfinishedWorkPhrases.map { "; \($0)" }.joined()
+      + (health.unfinishedWorkPhrases + health.workloadPhrases).map { "; \($0)" }.joined()
       + (drained.isEmpty ? "" : "; drained: \(drained.nodeSet)")
   }
 

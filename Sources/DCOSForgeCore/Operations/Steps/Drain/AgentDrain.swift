@@ -22,17 +22,11 @@ struct AgentDrain {
   /// The advice to append to an error of Mesos.
   var alternative = ""
 
-  /// Returns the time after which a wait without any prospect ends. DC/OS's Marathon declines an
-  /// offer for five minutes, so it may not see sooner that an agent has left a maintenance window.
-  private static func stallLimit(_ version: DCOSVersion) -> Duration {
-    .seconds(version.drainsAgents ? 180 : 360)
-  }
-
-  private static let killsAtOnce = 8
-
   private var maintenance: AgentMaintenance {
     AgentMaintenance(agent: agent, recordsDrain: recordsDrain, alternative: alternative)
   }
+
+  private var watch: DrainWatch { DrainWatch(agent: agent.name) }
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     guard context.id.kind.has(.drainsAgent) else {
@@ -43,7 +37,7 @@ struct AgentDrain {
       return .unchanged("no tasks to end")
     }
     let ledger = context.drains.ledger
-    if let failure = abandonment(context) { throw failure }
+    if let failure = watch.abandonment(context) { throw failure }
     ledger.withLock { $0.begin(departure) }
     let outcome = try await empty(departure, context)
     let warnings = ledger.withLock { $0.markEmptied(departure) } + outcome.warnings
@@ -51,16 +45,17 @@ struct AgentDrain {
       ? .changed(outcome.text, warnings: warnings) : .unchanged(outcome.text, warnings: warnings)
   }
 
-  /// Waits, once the agent is back, until the apps that it has disturbed are as they were. Returns
-  /// warnings.
+  /// Waits, once the agent is back, until the workloads that it has disturbed are as they were.
+  /// Returns warnings.
   func finish(_ context: StepContext) async throws(ForgeError) -> [String] {
     guard let departure = context.drains.departures[agent.name] else { return [] }
     let ledger = context.drains.ledger
     ledger.withLock { $0.markReturned(departure) }
     var warnings: [String] = []
-    if ledger.withLock({ $0.hasTakenReplicas(departure) }) {
-      warnings = try await watch("has not recovered", context) { ledger, apps in
-        ledger.recovery(of: departure, apps, at: context.wallSeconds)
+    if ledger.withLock({ $0.hasTakenMembers(departure) }) {
+      let start = context.wallSeconds
+      warnings = try await watch("has not recovered", context) {
+        $0.recovery(of: departure, $1, since: start, at: context.wallSeconds)
       }
     }
     ledger.withLock { $0.end(departure) }
@@ -111,11 +106,11 @@ struct AgentDrain {
         warnings = try await watch("cannot be judged", context) { $0.claim(departure, $1) }
       }
       closing = try await maintenance.close(id: state.id, context)
-      // With no other agent to go to, an app has nothing to wait for.
-      if asks, let closing, !departure.isLast || departure.returns || request.command == .drain {
-        warnings += try await watch("cannot spare a replica", context) {
+      if asks, let closing {
+        warnings += try await watch("cannot spare a member", context) {
           $0.evict(departure, isClosed: closing.isClosed, $1, at: context.wallSeconds)
         }
+        try await awaitWipedTasks(context)
       }
     } catch {
       // A drain that Mesos has begun cannot be canceled, and without a leader nothing can be.
@@ -130,7 +125,10 @@ struct AgentDrain {
       return ("drained, except for the tasks with persistent volumes", true, warnings)
     }
     let left = try await liveState(context)?.runningNames ?? []
-    if entry.canDrain {
+    let lacksScheduler = context.drains.ledger.withLock {
+      $0.agentsWithoutScheduler.contains(agent.address)
+    }
+    if entry.canDrain, !lacksScheduler {
       guard !left.isEmpty else { return ("drained", true, warnings) }
       if try await maintenance.drain(entry, context) {
         if context.spec.dcos.version.dropsTaskAfterDrain, departure.returns || holdsAgent {
@@ -143,9 +141,13 @@ struct AgentDrain {
     if holdsAgent, !isClosed { try await maintenance.hold(context) }
     if holdsAgent, !left.isEmpty {
       let cause =
-        entry.canDrain
-        ? "Mesos does not empty an agent that has a maintenance window"
-        : "DC/OS before 2.0 cannot empty an agent"
+        if !entry.canDrain {
+          "DC/OS before 2.0 cannot empty an agent"
+        } else if lacksScheduler {
+          "Mesos cannot empty an agent while the scheduler of a task is away"
+        } else {
+          "Mesos does not empty an agent that has a maintenance window"
+        }
       warnings.append(
         "\(cause), so these tasks run on \(agent.name) until it is shut down: "
           + left.sorted().map(\.excerpt).brief
@@ -172,7 +174,7 @@ struct AgentDrain {
     -> AgentStateReport?
   {
     let start = context.now
-    let error = stopped("the Mesos agent does not respond", "")
+    let error = watch.stopped("the Mesos agent does not respond", "")
     return try await context.wait(timeout: error) {
       let state: AgentStateReport?
       do throws(ForgeError) { state = try await liveState(context) } catch { return .failed(error) }
@@ -182,91 +184,18 @@ struct AgentDrain {
     }
   }
 
-  // MARK: waiting for apps
-
-  private func abandonment(_ context: StepContext) -> ForgeError? {
-    context.drains.ledger.withLock(\.failedAgent).flatMap { $0 == agent.name ? nil : $0 }.map {
-      ForgeError(
-        .step, "stopped waiting: the run has failed on \($0)", on: "\(agent.name)",
-        next: [.retry("fix that, then run the command again")], disposition: .final,
-        code: .drainGaveUp)
+  /// Waits for the end of the replicas that Marathon has forgotten, so that no shutdown cuts their
+  /// grace period short.
+  private func awaitWipedTasks(_ context: StepContext) async throws(ForgeError) {
+    let wiped = context.drains.ledger.withLock { $0.wipedTasks[agent.address, default: []] }
+    guard !wiped.isEmpty else { return }
+    let error = watch.stopped("a replica does not end", "")
+    try await context.limited(to: context.limits.join).wait(timeout: error) {
+      () -> PollResult<Void> in
+      let state: AgentStateReport?
+      do throws(ForgeError) { state = try await liveState(context) } catch { return .failed(error) }
+      let hasEnded = state.map { wiped.isDisjoint(with: $0.running.union($0.stopping)) } ?? true
+      return hasEnded ? .done(()) : .pending("a replica is stopping", error)
     }
-  }
-
-  /// Polls Marathon and does what `decide` says, until nothing is awaited. With `--allow-downtime`,
-  /// a wait that cannot end is returned as a warning.
-  private func watch(
-    _ failure: String, _ context: StepContext,
-    decide: (inout DrainLedger, [MarathonApp]) -> DrainLedger.Verdict
-  ) async throws(ForgeError) -> [String] {
-    let allowsDowntime = context.blueprint.request.allowsDowntime
-    var seen = context.now
-    var (progressed, hoped) = (seen, seen)
-    var status = "asking Marathon"
-    var error = stopped("Marathon does not answer", "")
-    return try await context.wait(timeout: error, maxInterval: .seconds(2)) {
-      if let failure = abandonment(context) { return .failed(failure) }
-      guard let listing = await context.drains.apps(after: seen, context) else {
-        return .pending(status, error)
-      }
-      seen = listing.requested
-      switch listing.apps {
-      case .failure(let cause):
-        guard cause.category != .interrupted else { return .failed(cause) }
-        status = "Marathon does not answer"
-        error = stopped(status, cause.observed)
-        if allowsDowntime { return .done(["went on, although \(status)"]) }
-      case .success(let apps):
-        let verdict = context.drains.ledger.withLock { decide(&$0, apps) }
-        let refusal = await kill(verdict.kills, context)
-        if let refusal, refusal.category == .refused { return .failed(refusal) }
-        guard let wait = verdict.waits.min(by: { $0.prospect < $1.prospect }) else {
-          return .done([])
-        }
-        status = "\(wait.app): \(wait.text)"
-        error = stopped(
-          "\(wait.app) \(failure)", wait.text + (refusal.map { "\n\($0.observed)" } ?? ""))
-        if verdict.hasProgressed || wait.prospect == .agent { progressed = context.now }
-        if verdict.hasProgressed || wait.prospect != .none { hoped = context.now }
-      }
-      guard
-        context.now.since(progressed) < context.limits.join,
-        context.now.since(hoped) < Self.stallLimit(context.spec.dcos.version)
-      else { return allowsDowntime ? .done(["went on, although \(status)"]) : .failed(error) }
-      return .pending(status, error)
-    }
-  }
-
-  /// Sends the kills, and returns the first error. The ledger repeats a kill that had no effect.
-  private func kill(_ paths: [String], _ context: StepContext) async -> ForgeError? {
-    let onlyDocker = context.drains.departures[agent.name]?.endsOnlyDocker == true
-    let loss = Loss.Key(.interrupt, onlyDocker ? .containers : .tasks, of: agent.name)
-    return await withTaskGroup(of: ForgeError?.self) { group in
-      var first: ForgeError?
-      for (index, path) in paths.enumerated() {
-        if index >= Self.killsAtOnce, let error = await group.next() { first = first ?? error }
-        group.addTask {
-          do throws(ForgeError) {
-            try await context.gate.incur([loss]) { () async throws(ForgeError) in
-              try await context.mesos.kill(path)
-            }
-            return nil
-          } catch {
-            return error
-          }
-        }
-      }
-      return await group.reduce(first) { $0 ?? $1 }
-    }
-  }
-
-  private func stopped(_ summary: String, _ observed: String) -> ForgeError {
-    ForgeError(
-      .timeout, "stopped waiting: " + summary, on: "\(agent.name)", observed: observed,
-      next: [
-        .run("services", to: "see why, and how much room the agents have"),
-        .retry("fix that, then run the command again"),
-        .retry("if the app may be down, go on", with: "--allow-downtime"),
-      ], disposition: .final, code: .drainGaveUp)
   }
 }

@@ -11,7 +11,7 @@ import ForgeSupport
 final class SharedDrains: Sendable {
   private struct Listing {
     var isFetching = false
-    var latest: (apps: Result<[MarathonApp], ForgeError>, requested: Moment, took: Duration)?
+    var latest: (found: Result<[Workload], ForgeError>, requested: Moment, took: Duration)?
   }
 
   let departures: [NodeName: Departure]
@@ -19,20 +19,28 @@ final class SharedDrains: Sendable {
   let records: [NodeName: VMMetadata]
   let awaitingReactivation: Set<NodeName>
   let ledger: Locked<DrainLedger>
+  let comeback: Comeback
   fileprivate let isScheduling = Locked(false)
+  private let reader: WorkloadReader
   private let listing = Locked(Listing())
 
-  init(_ plan: Plan, _ request: Request, vms: [VMMetadata]) {
+  init(
+    _ plan: Plan, _ blueprint: Blueprint, vms: [VMMetadata], mesos: MesosClient,
+    context: ForgeContext
+  ) {
     awaitingReactivation = Set(vms.filter { $0.has(.reactivation) }.map(\.node))
     departures = plan.departures
     records = plan.drainedAgents
-    ledger = Locked(DrainLedger(plan.apps, allowsDowntime: request.allowsDowntime))
+    ledger = Locked(DrainLedger(plan.outlooks, allowsDowntime: blueprint.request.allowsDowntime))
+    reader = WorkloadReader(mesos, clock: context.clock, sightings: plan.sightings)
+    comeback = Comeback(
+      after: plan, of: blueprint.wanted.spec, ledger: ledger, reader: reader, context: context)
   }
 
-  /// Returns a recent listing of the watched apps that was requested after `earliest`, or nil if
-  /// there is none yet. One listing serves all drains, because it has every task of the cluster.
-  func apps(after earliest: Moment, _ context: StepContext) async
-    -> (apps: Result<[MarathonApp], ForgeError>, requested: Moment)?
+  /// Returns a recent listing of the watched workloads that was requested after `earliest`, or nil
+  /// if there is none yet. One listing serves all drains, because it has every task of the cluster.
+  func workloads(after earliest: Moment, _ context: StepContext) async
+    -> (found: Result<[Workload], ForgeError>, requested: Moment)?
   {
     let now = context.now
     let (cached, fetches) = listing.withLock { listing in
@@ -44,17 +52,17 @@ final class SharedDrains: Sendable {
       if fetches { listing.isFetching = true }
       return (nil, fetches)
     }
-    guard fetches else { return cached.map { ($0.apps, $0.requested) } }
-    let apps: Result<[MarathonApp], ForgeError>
+    guard fetches else { return cached.map { ($0.found, $0.requested) } }
+    let found: Result<[Workload], ForgeError>
     do throws(ForgeError) {
-      let found = try await context.mesos.judgedApps { app in ledger.withLock { $0.watches(app) } }
-      ledger.withLock { $0.record(found, at: context.wallSeconds) }
-      apps = .success(found)
+      var listing = try await reader.read { workload in ledger.withLock { $0.watches(workload) } }
+      ledger.withLock { $0.record(&listing) }
+      found = .success(listing.workloads)
     } catch {
-      apps = .failure(error)
+      found = .failure(error)
     }
-    listing.withLock { $0 = Listing(latest: (apps, now, context.now.since(now))) }
-    return (apps, now)
+    listing.withLock { $0 = Listing(latest: (found, now, context.now.since(now))) }
+    return (found, now)
   }
 }
 

@@ -34,12 +34,12 @@ package struct ExportDirectory: Sendable {
     }
   }
 
-  /// Writes a file for each workload, and removes the other JSON files of the same kind.
+  /// Writes a file for each definition, and removes the other JSON files of the same kind.
   ///
   /// The files of a kind that could not be read from the cluster stay, because they may be the only
   /// copy. Returns the paths of the backups made of each changed or removed file.
   @discardableResult
-  package func write(_ workloads: Workloads) throws(ForgeError) -> [String] {
+  package func write(_ definitions: Definitions) throws(ForgeError) -> [String] {
     var copies: [String] = []
     func keep(_ file: String, unlessItIs content: [UInt8]?) throws(ForgeError) {
       guard Self.fileType(of: file) == S_IFREG else { return }
@@ -48,7 +48,7 @@ package struct ExportDirectory: Sendable {
     // Another export may have been written while the cluster was read.
     try refuseUnlessEmpty()
     try Self.create(path)
-    for kind in Workload.Kind.allCases where workloads.failures[kind] == nil {
+    for kind in Definition.Kind.allCases where definitions.failures[kind] == nil {
       let directory = "\(path)/\(kind.plural)"
       try Self.create(directory)
       // A symbolic link would cause secrets to be written, and files to be removed, outside the
@@ -62,9 +62,9 @@ package struct ExportDirectory: Sendable {
       let names = try Self.names(in: directory)
       var stale = Set(names.filter { $0.hasSuffix(".json") }.map { "\(directory)/\($0)" })
       var batch: [(path: String, content: [UInt8])] = []
-      for workload in workloads.definitions where workload.kind == kind {
-        let file = "\(path)/\(workload.path)"
-        guard let text = try? workload.content.prettyJSON() else {
+      for definition in definitions.all where definition.kind == kind {
+        let file = "\(path)/\(definition.path)"
+        guard let text = try? definition.content.prettyJSON() else {
           throw ForgeError(.internalFault, "cannot encode the definition", on: file)
         }
         let content = Array((text + "\n").utf8)

@@ -10,6 +10,7 @@ package struct MasterQueries: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
   private let hypervisors: Hypervisors
+  private let clock: any ForgeClock
 
   /// The timeout for each master, unless `limits.answer` is longer.
   private static let timeout = Duration.seconds(45)
@@ -17,6 +18,7 @@ package struct MasterQueries: Sendable {
   package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
     self.spec = spec
     hypervisors = context.hypervisors
+    clock = context.clock
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
   }
 
@@ -26,19 +28,31 @@ package struct MasterQueries: Sendable {
 
   /// Returns the agents that `drain` keeps out of service, as far as libvirt can be asked.
   package func drainedAgents() async -> [NodeName: DrainRecord] {
-    guard spec.imported == nil, let domains = try? await hypervisors.domains() else { return [:] }
-    return ClusterIdentity(spec).owned(among: domains).reduce(into: [:]) {
-      $0[$1.metadata.node] = $1.metadata.drain
-    }
+    await vms().reduce(into: [:]) { $0[$1.node] = $1.drain }
   }
 
   package func services() async throws(ForgeError) -> ServicesReport { try await query() }
-  package func apps() async throws(ForgeError) -> AppsReport { try await query() }
+
+  /// Returns the workloads, and asks the master at the address `leader` first.
+  package func workloads(via leader: String) async throws(ForgeError) -> WorkloadListing {
+    let mesos = MesosClient(spec, connections: connections)
+    mesos.prefer(leader)
+    return try await connections.closing { () async throws(ForgeError) in
+      try await WorkloadReader(mesos, clock: clock).readWithIdleJobs()
+    }
+  }
+
+  /// Returns the cluster's VMs, as far as libvirt can be asked.
+  package func vms() async -> [VMMetadata] {
+    guard spec.imported == nil, let domains = try? await hypervisors.domains() else { return [] }
+    return ClusterIdentity(spec).owned(among: domains).map(\.metadata)
+  }
+
   package func marathon() async throws(ForgeError) -> MarathonReport { try await query() }
 
-  package func workloads() async throws(ForgeError) -> Workloads {
+  package func definitions() async throws(ForgeError) -> Definitions {
     try await connections.closing { () async throws(ForgeError) in
-      try await MesosClient(spec, connections: connections).workloads()
+      try await MesosClient(spec, connections: connections).definitions()
     }
   }
 

@@ -45,12 +45,13 @@ package struct Restore: Sendable {
     if restoration.isResumed(on: prepared.observed.descriptions, of: spec) {
       lines = ["an earlier run has replaced the masters' data, so only its last steps are left"]
     } else if restoration.stores.contains(.zooKeeper) {
-      let changes = (try? await mesos.workloads())?.differences(from: backup.workloads)
+      let changes = (try? await mesos.definitions())?.differences(from: backup.definitions)
       lines =
         changes.map { $0.isEmpty ? ["no app, pod or job definition differs"] : $0 }
         ?? ["Marathon and Metronome do not respond, so their changes cannot be listed"]
       lines.append(
-        "the backup's apps and jobs will start on \(spec.name); on a copy, they then run twice")
+        "the backup's apps and jobs will start on \(spec.name), except as the outages say; on a "
+          + "copy, they then run twice")
     }
     if restoration.stores.contains(.mesos), let saved = backup.settings {
       lines +=

@@ -92,6 +92,7 @@ package struct Diagnose: Sendable {
       var health = await readHealth()
       // The run in progress is ignored, because `repair` must not be advised to wait for itself.
       health.run = nil
+      if health.isHealthy { await reader.addWorkloads(of: spec, to: &health) }
       var all = [await diagnosis(of: health)]
       let first = health.firstCause
       for cause in health.causes.filter({ $0 != first }).prefix(limit - 1) {

@@ -12,7 +12,7 @@ extension Logs {
     package var notes: [String] = []
   }
 
-  /// Reads the newest lines of the tasks of an app or pod. The agents are asked for its tasks,
+  /// Reads the newest lines of the tasks of a workload. The agents are asked for its tasks,
   /// because Marathon forgets one that has ended, and so does a Mesos master at a failover.
   package func read(
     app: String, lines: Int, on nodes: [NodeSpec]
@@ -70,13 +70,15 @@ extension Logs {
     return values
   }
 
-  /// Throws if Marathon answers, and does not know the app.
+  /// Throws if Marathon answers, and no workload has the name.
   private func checkExists(_ app: String) async throws(ForgeError) {
-    let report = try? await MesosClient(spec, connections: connections).apps()
-    guard let known = report?.apps.map(\.id), !known.contains(app) else { return }
+    let mesos = MesosClient(spec, connections: connections)
+    let workloads = try? await WorkloadReader(mesos, clock: clock).readWithIdleJobs().workloads
+    guard let known = workloads?.map({ "/" + $0.name.trimmingPrefix("/") }), !known.contains(app)
+    else { return }
     let near = known.first { $0.hasSuffix(app) } ?? nearest(to: app, among: known)
     throw ForgeError(
-      .configuration, "Marathon has no such app or pod", on: app,
+      .configuration, "no app, pod, job or service has this name", on: app,
       next: [
         .external(.changeArguments, near.map { "did you mean \($0.printable)?" } ?? ""),
         .run("services", to: "list them"),

@@ -6,7 +6,7 @@ package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 
-/// A reader of a cluster's VMs, health and configuration drift.
+/// A reader of a cluster's VMs, health, workloads and configuration drift.
 package struct Status: Sendable {
   private var reader: HealthReader
   /// The complete cluster, including any agents that the command did not select.
@@ -35,19 +35,20 @@ package struct Status: Sendable {
     }
   }
 
-  package func addingDrift(to health: ClusterHealth) async -> ClusterHealth {
-    await reader.connections.closing { await withDrift(health) }
+  package func addingDriftAndWorkloads(to health: ClusterHealth) async -> ClusterHealth {
+    await reader.connections.closing { await completed(health) }
   }
 
   private func health() async -> ClusterHealth {
-    await withDrift(await reader.read().countingUnfinishedWork())
+    await completed(await reader.read())
   }
 
-  private func withDrift(_ health: ClusterHealth) async -> ClusterHealth {
+  private func completed(_ health: ClusterHealth) async -> ClusterHealth {
     var health = health
     health.drift = drift(of: health.nodes)
     health.unlistedAgents = await unlistedAgents(health.nodes)
-    return health
+    await reader.addWorkloads(of: whole, to: &health)
+    return health.countingUnfinishedWork()
   }
 
   private func drift(of nodes: [NodeHealth]) -> [Drift] {

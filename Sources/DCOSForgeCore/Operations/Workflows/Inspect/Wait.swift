@@ -16,6 +16,8 @@ package struct Wait: Sendable {
     case quorum
     case masters
     case agents
+    /// The state in which every app, pod and service has all its members ready.
+    case apps
   }
 
   private let reader: HealthReader
@@ -86,7 +88,12 @@ package struct Wait: Sendable {
       return try await context.poll(
         until: deadline, every: interval,
         { () async throws(ForgeError) in
-          let health = await reader.read()
+          var health = await reader.read()
+          if goal == .apps {
+            var asked = reader.spec
+            asked.ignoredChecks.removeAll { $0 == HealthComponent.marathon.rawValue }
+            await reader.addWorkloads(of: asked, to: &health, probesPorts: true)
+          }
           guard !Task.isCancelled else { throw .stopped }
           guard let status = Self.unmetReason(goal, of: nodes, in: health) else {
             return .done(health)
@@ -98,7 +105,7 @@ package struct Wait: Sendable {
             shown = (status, context.clock.now)
             seen(status)
           }
-          let failing = health.causes.filter { cause in
+          let failing = (goal == .apps ? [] : health.causes).filter { cause in
             nodes.isEmpty
               ? goal == .healthy || (goal == .agents) == (cause.component == .mesosAgent)
               : nodes.contains { $0.name == cause.node }
@@ -106,7 +113,10 @@ package struct Wait: Sendable {
           var error = expiry
           error.observed = status
           error.next = (health.obstacle?.next ?? []) + error.next
-          if goal != .quorum { error.note = String(health.ignoreAdvice().trimmingPrefix("; ")) }
+          error.next = (health.workloads?.first { $0.cause != nil }?.next ?? []) + error.next
+          if ![.quorum, .apps].contains(goal) {
+            error.note = String(health.ignoreAdvice().trimmingPrefix("; "))
+          }
           return await watch.pending(
             status, error, failing: failing, in: holdsLock ? health : nil)
         })
@@ -130,6 +140,13 @@ package struct Wait: Sendable {
     case .healthy: return health.isHealthy ? nil : health.summary
     case .masters: return unhealthy(masters)
     case .agents: return unhealthy(health.nodes.filter(\.role.isAgent))
+    case .apps:
+      guard let short = health.workloads?.compactMap(\.shortage) else {
+        return health.workloadsError ?? health.summary
+      }
+      return short.first.map {
+        "\($0.subject) \($0.summary)" + (short.count > 1 ? " (and \(short.count - 1) more)" : "")
+      }
     case .quorum:
       let serving = masters.count { $0.zooKeeper != nil }
       let leaders = masters.count(where: \.leadsZooKeeper)

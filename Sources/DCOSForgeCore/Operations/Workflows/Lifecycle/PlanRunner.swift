@@ -1,5 +1,6 @@
 import ForgeClusterAccess
 import ForgeEngine
+import ForgeHealth
 import ForgeModel
 import ForgePlanning
 import ForgePorts
@@ -30,7 +31,7 @@ struct PlanRunner: Sendable {
     let losses = plan.losses
     try await check(prepared)
     delegate.show(losses)
-    delegate.show(plan.apps)
+    delegate.show(plan.outlooks)
     guard plan.needsConfirmation || delegate.isAttended && !losses.isEmpty else {
       return (prepared, Consent(to: losses, and: scopeWithoutPrompt))
     }
@@ -212,7 +213,35 @@ struct PlanRunner: Sendable {
     }
     report.losses = steps.incurredLosses
     report.health = steps.health
+    report.shortages = await shortages(after: report, of: prepared, steps.comeback)
     return (report, steps.unawaitedBoots)
+  }
+
+  /// Returns the workloads that the run leaves short. A run that has failed looks once, and one
+  /// that leaves no Marathon to ask goes by its plan.
+  private func shortages(after report: RunReport, of prepared: PreparedRun, _ comeback: Comeback)
+    async -> [ForgeError]
+  {
+    let plan = prepared.plan
+    guard plan.steps.contains(where: { $0.id.kind == .workloads }) else {
+      let command = prepared.blueprint.request.command
+      guard report.status == .success, command != .snapshot else { return [] }
+      let way: ArgumentList = command == .stop ? "start" : "up"
+      return plan.outlooks.filter { $0.staysDown > 0 }.map {
+        ForgeError(
+          .refused, "is \($0.staysDown < $0.wanted ? "short" : "down"), as planned", on: $0.id,
+          next: [.run(way, to: "bring the nodes back")])
+      }
+    }
+    if comeback.short == nil, !plan.outlooks.isEmpty, report.status != .interrupted {
+      let deadline = context.clock.now.advanced(by: prepared.connections.queryTimeout)
+      _ = try? await prepared.connections.closing { () async throws(ForgeError) in
+        try await withDeadline(deadline, on: context.clock, expired: { .stopped }) {
+          () async throws(ForgeError) in try await comeback.look()
+        }
+      }
+    }
+    return comeback.short?.compactMap(\.shortage) ?? []
   }
 
   private func runSteps(

@@ -74,7 +74,12 @@ extension Repair {
     let diagnoses = await diagnoseFailingNodes()
     let health = diagnoses[0].health
     guard !health.isHealthy else {
+      let waiting = Set(health.shortWorkloads.map(\.id))
       let unfinished = health.unfinishedWork(of: wanted.spec.name).map { work in
+        guard !waiting.contains(work.subject) else {
+          let seen = "\(work.subject) \(work.summary)"
+          return Problem(.persistentVolumeLost, seen: seen, .byHand, next: work.next)
+        }
         let node = wanted.spec.nodes.first { $0.name.description == work.subject }
         return Problem(.unhealthy, on: node?.name, seen: work.summary, .byHand, next: work.next)
       }

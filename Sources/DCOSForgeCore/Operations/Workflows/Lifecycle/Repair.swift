@@ -90,8 +90,10 @@ package struct Repair: Sendable {
         problem.resolution != .byHand && !tried.contains(where: problem.isSame)
           && (last == nil || problem.kind != .unhealthy)
       }
+      // A round that loses a volume has said so in its plan.
       let manual = problems.first {
-        $0.resolution == .byHand && (last == nil || $0.kind != .unhealthy)
+        $0.resolution == .byHand
+          && (last == nil || ![.unhealthy, .persistentVolumeLost].contains($0.kind))
       }
       if fresh.isEmpty {
         if manual?.next.first == .awaitStartup,

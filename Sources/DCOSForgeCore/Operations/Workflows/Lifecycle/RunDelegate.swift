@@ -28,7 +28,7 @@ package protocol RunDelegate: Sendable {
 
   func show(_ losses: [Loss])
 
-  func show(_ apps: [AppOutlook])
+  func show(_ outlooks: [WorkloadOutlook])
 
   /// Says that the run that has just ended was only the first of an undo.
   func showUndoContinues()
@@ -53,7 +53,7 @@ package protocol RunDelegate: Sendable {
 
 extension RunDelegate {
   package var canConfirm: Bool { true }
-  package func show(_ apps: [AppOutlook]) {}
+  package func show(_ outlooks: [WorkloadOutlook]) {}
   package func showUndoContinues() {}
   package func showResumption(_ remedy: Remedy) {}
 }

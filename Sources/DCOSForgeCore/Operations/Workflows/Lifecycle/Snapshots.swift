@@ -2,8 +2,10 @@ import ForgeClusterAccess
 package import ForgeEngine
 package import ForgeHealth
 package import ForgeModel
+import ForgeNodeProtocol
 package import ForgePlanning
 import ForgePorts
+import ForgeSupport
 
 /// The `snapshot` commands, each of which is a sequence of runs.
 package struct Snapshots: Sendable {
@@ -27,7 +29,8 @@ package struct Snapshots: Sendable {
 
   /// Stops the VMs, snapshots them and starts them again. After a failure, the partial snapshot is
   /// deleted and the VMs still start.
-  package func create(_ name: String, delegate: some RunDelegate) async throws {
+  @discardableResult
+  package func create(_ name: String, delegate: some RunDelegate) async throws -> Plan {
     let id = SnapshotRecord.name(for: name, at: context.clock.wallMilliseconds)
     let runner = PlanRunner(context, delegate)
     let (prepared, consent) = try await runner.confirm(try await prepare(.create(id: id), name))
@@ -49,16 +52,20 @@ package struct Snapshots: Sendable {
       let start = try await finish(.start)
       return report.status == .success ? start : report
     }.check()
+    return prepared.plan
   }
 
-  package func restore(_ name: String, delegate: some RunDelegate) async throws {
-    try await runner(context, delegate).run(try await prepare(.restore, name)).check()
+  @discardableResult
+  package func restore(_ name: String, delegate: some RunDelegate) async throws -> Plan {
+    let report = try await runner(context, delegate).run(try await prepare(.restore, name))
+    try report.check()
     let vms = ClusterIdentity(wanted.spec).owned(among: try await context.hypervisors.domains())
       .map(\.metadata)
     if vms.allSatisfy(wanted.keys.hasUserKey) {
       var current = wanted
       current.keys = wanted.keys.reinstatingHostKeys(of: vms)
-      return try await drainAgain(vms, of: current, delegate)
+      try await drainAgain(vms, of: current, delegate)
+      return report.plan
     }
     throw ForgeError(
       .refused, "was restored, but to a time before this state directory was adopted",
@@ -67,13 +74,28 @@ package struct Snapshots: Sendable {
       note: "they accept the snapshot's keys until the next \(dcosforge: "up")")
   }
 
+  /// Waits until the cluster is healthy, and the workloads that the plan has disturbed are back.
   @discardableResult
-  package func awaitHealth() async throws(ForgeError) -> ClusterHealth {
+  package func awaitHealth(after plan: Plan? = nil) async throws(ForgeError) -> ClusterHealth {
     var keys = wanted.keys
     // A restore that was resumed has given the nodes their host keys back by now.
     keys.missing = [:]
-    return try await Wait(wanted.spec, keys: keys, context: context)
+    let spec = wanted.spec
+    var health = try await Wait(spec, keys: keys, context: context)
       .untilStarted(within: timeout, seen: seen)
+    guard let plan, plan.revivedAgents != nil, spec.asksMarathon else { return health }
+    let connections = NodeConnections(spec, keys: keys, shell: context.shell)
+    let reader = WorkloadReader(
+      MesosClient(spec, connections: connections), clock: context.clock, sightings: plan.sightings)
+    let comeback = Comeback(
+      after: plan, of: spec, ledger: Locked(DrainLedger(plan.outlooks)), reader: reader,
+      context: context)
+    let deadline = context.clock.now.advanced(by: spec.limits.join * 2)
+    health.workloadsError = try await connections.closing { () async throws(ForgeError) in
+      try await comeback.wait(until: deadline, onChange: seen).first
+    }
+    health.workloads = comeback.short
+    return health
   }
 
   /// Deletes the snapshot, and abandons an unfinished restore of it.

@@ -124,9 +124,9 @@ package struct Workflow: Sendable {
       await observer.addForRebuild(from: masters, to: &observed)
       plan = self.planner(for: observed).plan()
     }
-    if !plan.departures.isEmpty, plan.refusals.isEmpty {
+    if !plan.departures.isEmpty || plan.revivedAgents != nil, plan.refusals.isEmpty {
       await Observer(blueprint: planner.blueprint, context: context, connections: connections)
-        .addTasks(on: plan.departures.values.sorted { $0.node < $1.node }, to: &observed)
+        .addWorkloads(for: plan, to: &observed)
       plan = self.planner(for: observed).plan()
     }
     if plan.refusals.isEmpty, !request.force, case let nodes = plan.interruptedNodes, !nodes.isEmpty

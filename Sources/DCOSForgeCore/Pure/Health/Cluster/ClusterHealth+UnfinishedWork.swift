@@ -1,8 +1,9 @@
 package import ForgeModel
 import ForgeNodeProtocol
+import ForgeSupport
 
-/// Work that a run has begun and that no component's check shows. Steps and `wait` ignore it,
-/// because waiting does not finish it.
+/// Work that a run or a loss has left, and that no component's check shows. Steps and `wait` ignore
+/// it, because waiting does not finish it.
 extension ClusterHealth {
   /// The running agents that `drain` has not been seen to close and empty.
   package var unfinishedDrains: [NodeName] {
@@ -22,14 +23,17 @@ extension ClusterHealth {
     }
     return (unfinishedRestore.map { [$0.error(on: cluster)] } ?? []) + drains
       + nodes.flatMap { node in node.runningPrograms.map { $0.stillRunning(on: node.node) } }
+      + shortWorkloads.filter(\.lacksVolume).compactMap(\.shortage)
   }
 
   /// A phrase for each kind of such work.
   package var unfinishedWorkPhrases: [String] {
     let busy = nodes.filter { !$0.runningPrograms.isEmpty }.map(\.node)
+    let waiting = shortWorkloads.filter(\.lacksVolume).map(\.id)
     return (unfinishedRestore == nil ? [] : ["a restore is unfinished"])
       + (unfinishedDrains.isEmpty ? [] : ["the drain of \(unfinishedDrains.nodeSet) is unfinished"])
       + (busy.isEmpty ? [] : ["a command or script still runs on \(busy.nodeSet)"])
+      + (waiting.isEmpty ? [] : ["no agent has the volumes of \(waiting.brief)"])
   }
 
   package func countingUnfinishedWork() -> ClusterHealth {

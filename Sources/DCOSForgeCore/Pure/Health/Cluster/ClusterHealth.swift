@@ -1,6 +1,7 @@
 package import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
+import ForgeSupport
 
 package struct ClusterHealth: Hashable, Sendable {
   package enum Verdict: String, Sendable {
@@ -50,6 +51,10 @@ package struct ClusterHealth: Hashable, Sendable {
   package var unfinishedRestore: UnfinishedRestore?
   /// A note for each agent that has persistent volumes on a kept disk, or that takes no tasks.
   package var notes: [ForgeError] = []
+  /// The workloads that want members, or nil if they were not asked for.
+  package var workloads: [WorkloadHealth]?
+  /// The reason why they are unknown, although Marathon seemed to work.
+  package var workloadsError: String?
 }
 
 extension ClusterHealth {
@@ -178,7 +183,7 @@ extension ClusterHealth {
         return "\(verdict.rawValue): \(work.joined(separator: "; "))"
       }
       let checks = Set(ignored.map(\.part.component)).sorted().map(\.rawValue)
-      let risks = Set(self.risks.map(\.component)).sorted().map(\.rawValue)
+      let risks = Set(self.risks.map(\.component)).sorted().map(\.rawValue) + workloadPhrases
       return verdict.rawValue
         + (risks.isEmpty ? "" : ", with warnings: \(risks.joined(separator: ", "))")
         + (checks.isEmpty ? "" : ", ignoring \(checks.joined(separator: ", "))")
@@ -197,6 +202,16 @@ extension ClusterHealth {
             || $0.codes.contains(.filterOutdated) || $0.codes.contains(.siteFirewallFailed))
       }
     }
+  }
+
+  /// The workloads that have been short for longer than a start takes.
+  package var shortWorkloads: [WorkloadHealth] { workloads?.filter(\.isOverdue) ?? [] }
+
+  /// A phrase for the short workloads that leave the verdict alone, or for unknown ones.
+  package var workloadPhrases: [String] {
+    guard workloadsError == nil else { return ["the workloads are unknown"] }
+    let short = shortWorkloads.filter { !$0.lacksVolume }.map(\.id)
+    return short.isEmpty ? [] : ["\(short.brief) \(short.count == 1 ? "is" : "are") short"]
   }
 
   private var firstUnknown: HealthCause? {

@@ -135,6 +135,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case changedByHand = "changed-by-hand"
   case databaseDown = "database-down"
   case drainGaveUp = "drain-gave-up"
+  case workloadNotBack = "workload-not-back"
   case hostKeyUnknown = "host-key-unknown"
   case isDirectory = "is-directory"
   case openPermissions = "open-permissions"

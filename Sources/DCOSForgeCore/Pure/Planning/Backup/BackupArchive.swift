@@ -58,8 +58,8 @@ package struct BackupArchive: Hashable, Sendable {
     "warning: cannot verify that \(unverified.names) will load: the files have an unknown format"
   }
 
-  package var workloads: Workloads {
-    Workloads(
+  package var definitions: Definitions {
+    Definitions(
       apps: listings["apps.json"], pods: listings["pods.json"], groups: nil,
       jobs: listings["jobs.json"])
   }

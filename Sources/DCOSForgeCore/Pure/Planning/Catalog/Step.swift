@@ -78,6 +78,7 @@ package enum StepKind: String, CaseIterable, Sendable {
   case health, trial
   case eraseDisks = "erase-disks"
   case finishPatch = "finish-patch"
+  case workloads
 }
 
 /// A step's kind, and the node or hypervisor that it applies to, if any.

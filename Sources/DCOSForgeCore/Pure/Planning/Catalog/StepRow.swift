@@ -69,6 +69,7 @@ package struct StepRow: Sendable {
     case drainsAgent = "drains an agent"
     /// The agent does not return in this run, so its replicas need room on the others.
     case leavesAgentOut = "leaves an agent out of service"
+    case interruptsMarathon = "on a master, interrupts Marathon's API"
     /// The simulation checks that no other step does.
     case bootsVM = "may boot a VM"
   }

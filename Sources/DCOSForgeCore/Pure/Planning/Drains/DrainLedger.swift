@@ -1,77 +1,101 @@
+import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
 import ForgeSupport
 
-/// The rule by which a run ends replicas: only while their app can spare them. All drains of a run
-/// share one ledger, so that they cannot each take the same spare. Times are seconds since 1970.
+/// The rule by which a run ends members: only while their workload can spare them. All drains of a
+/// run share one ledger, so that they cannot each take the same spare. Times are in seconds since
+/// 1970.
 package struct DrainLedger: Sendable {
-  /// What a drain must do or wait for after one look at the apps.
+  /// What a drain must do or wait for after one look at the workloads.
   package struct Verdict: Sendable {
-    /// The replicas to kill, as ``MarathonApp/killPath(of:)``.
+    /// The replicas to kill, as ``Workload/killPath(of:wiping:)``.
     package var kills: [String] = []
-    /// Whether a replica was given up, as opposed to being killed again.
+    /// Whether a member was given up, as opposed to being killed again.
     package var hasProgressed = false
     package var waits: [Wait] = []
   }
 
   package struct Wait: Sendable {
     package enum Prospect: Comparable, Sendable {
-      /// Marathon can launch nothing, and nothing in this run will change that.
+      /// Nothing is on its way, and nothing in this run will change that.
       case none
-      case replica
+      case member
       /// Another agent of this run has to return first, and has its own timeouts.
       case agent
     }
 
-    package let app: String
+    package let workload: String
     package let text: String
     package let prospect: Prospect
+    /// Whether the run goes on if the wait is in vain.
+    package var isOptional = false
+    /// What the wait's end means for the workload, if that is more than the drain's own word.
+    package var failure: String?
   }
 
-  /// An app's dealings with one agent.
-  private struct Toll {
+  /// A workload's dealings with one agent.
+  struct Toll {
     /// The kills that are left. An agent that is not closed may get the replacements.
     var kills: Int
-    /// The replicas that were given up, and cannot start elsewhere.
+    /// The members that were given up, and cannot start elsewhere.
     var stranded = 0
     var lastKill = Int64.min / 2
+    /// The last time at which a member that cannot move was seen on the agent.
+    var lastRan = Int64.min / 2
     var waitingSince: Int64?
+    /// The launches whose instances are wiped once they have ended, with the requests that are
+    /// left. One may fail, and one after a success finds nothing.
+    var owedWipes: [String: [String]] = [:]
   }
 
-  /// The time for which a replica without a health check must have looked ready, as in Nomad.
-  package static let settlingTime: Int64 = 10
-  /// The longest wait for a starting replica of an app that was short or may be down: Marathon's
-  /// default grace period. If no replica is ready, it only covers one default health check.
-  private static let patience: (some: Int64, none: Int64) = (300, 90)
-  private static let repeatedKills = 3
-  private static let resendInterval: Int64 = 15
+  /// The longest wait for a starting member of a workload that was short or may be down: Marathon's
+  /// default grace period. If no member is ready, it only covers one default health check.
+  static let patience: (some: Int64, none: Int64) = (300, 90)
+  /// The time after which all agents have made an offer, so that Marathon's refusals are final.
+  static let offerTime: Int64 = 20
+  /// The number of failed tasks that show a workload to be failing, and not merely unlucky.
+  private static let failureLimit = 3
 
-  private var outlooks: [String: AppOutlook]
+  var outlooks: [String: WorkloadOutlook]
   private let allowsDowntime: Bool
   /// The launches that no longer count, with the time of their last kill if they were killed.
-  private var givenUp: [String: Int64?] = [:]
-  private var sightings: [String: (first: Int64, readySince: Int64?)] = [:]
-  private var tolls: [String: [IPv4Address: Toll]] = [:]
-  /// The returning agent that is moving each app's replicas. Two agents that had each begun with
-  /// one of two apps could otherwise wait for each other.
+  var givenUp: [String: Int64?] = [:]
+  var tolls: [String: [IPv4Address: Toll]] = [:]
+  var lastAgents: [String: IPv4Address] = [:]
+  /// The agents whose drains have found nothing that would stop them.
+  var admitted: Set<IPv4Address> = []
+  /// The tasks on each agent that were killed with a wipe, which Marathon no longer lists.
+  package internal(set) var wipedTasks: [IPv4Address: Set<String>] = [:]
+  /// The agents with members of a service whose scheduler is away. Mesos could not finish draining
+  /// them, and then refuses to reactivate them.
+  package internal(set) var agentsWithoutScheduler: Set<IPv4Address> = []
+  private var failures: [String: Set<String>] = [:]
+  /// The returning agent that is taking each workload's members. Two agents that had each begun
+  /// with one of two workloads could otherwise wait for each other.
   private var claims: [String: Departure] = [:]
-  private var lastAgents: [String: IPv4Address] = [:]
-  private var active: [IPv4Address: Departure] = [:]
+  private(set) var active: [IPv4Address: Departure] = [:]
   /// The agents whose tasks are about to end with them.
-  private var emptied: Set<IPv4Address> = []
-  /// The gaps of apps that were deployed after the plan was made.
+  private(set) var emptied: Set<IPv4Address> = []
+  /// The gaps of workloads that were deployed after the plan was made.
   private var unannounced: [IPv4Address: [String]] = [:]
+  /// Whether the plan or the run has had a listing, so that a silence of Marathon may be brief.
+  package private(set) var hasSeenWorkloads: Bool
   /// The first returning agent whose step has failed, after which no other is begun.
   package private(set) var failedAgent: NodeName?
 
-  package init(_ outlooks: [AppOutlook], allowsDowntime: Bool) {
+  package init(_ outlooks: [WorkloadOutlook], allowsDowntime: Bool = false) {
     self.outlooks = Dictionary(outlooks.map { ($0.id, $0) }) { first, _ in first }
     self.allowsDowntime = allowsDowntime
+    hasSeenWorkloads = !outlooks.isEmpty
   }
 
   // MARK: agents
 
-  package mutating func begin(_ agent: Departure) { active[agent.address] = agent }
+  package mutating func begin(_ agent: Departure) {
+    active[agent.address] = agent
+    admitted.remove(agent.address)
+  }
 
   /// Ends the agent's claims, and returns the gaps that the plan did not announce.
   package mutating func markEmptied(_ agent: Departure) -> [String] {
@@ -86,206 +110,143 @@ package struct DrainLedger: Sendable {
   package mutating func end(_ agent: Departure, hasFailed: Bool = false) {
     guard active.removeValue(forKey: agent.address) != nil else { return }
     claims = claims.filter { $0.value != agent }
-    for app in tolls.keys where agent.returns { tolls[app]?[agent.address] = nil }
+    for id in tolls.keys where agent.returns { tolls[id]?[agent.address] = nil }
     if hasFailed, agent.returns { failedAgent = failedAgent ?? agent.node }
   }
 
-  /// Returns whether a drain in progress needs the app's state.
-  package func watches(_ app: MarathonApp) -> Bool {
-    app.replicas.contains { $0.address.flatMap { active[$0] } != nil }
-      || tolls[app.id]?.keys.contains { active[$0] != nil } == true
+  /// Returns whether a drain in progress needs the workload's state.
+  package func watches(_ workload: Workload) -> Bool {
+    workload.members.contains { $0.address.flatMap { active[$0] } != nil }
+      || tolls[workload.id]?.keys.contains { active[$0] != nil } == true
   }
 
-  package func hasTakenReplicas(_ agent: Departure) -> Bool {
+  package func hasTakenMembers(_ agent: Departure) -> Bool {
     lastAgents.values.contains(agent.address)
   }
 
-  // MARK: decisions
+  // MARK: workloads
 
-  package mutating func record(_ apps: [MarathonApp], at now: Int64) {
-    for replica in apps.lazy.flatMap(\.replicas) {
-      let known = sightings[replica.launch]
-      let since = known == nil ? min(replica.started ?? now, now) : known?.readySince ?? now
-      sightings[replica.launch] = (known?.first ?? now, replica.condition == .ready ? since : nil)
+  package func hasDisturbed(_ workload: Workload) -> Bool { outlooks[workload.id] != nil }
+
+  /// Takes in a listing, and adds the services that have vanished since a drain took their members.
+  package mutating func record(_ listing: inout WorkloadListing) {
+    hasSeenWorkloads = true
+    let vanished = lastAgents.keys.filter { !listing.ids.contains($0) }.sorted()
+    for outlook in vanished.compactMap({ outlooks[$0] }) where outlook.kind == .service {
+      listing.workloads.append(
+        Workload(.service, outlook.name, wanted: outlook.wanted, members: []))
     }
-    // An app that has recovered since the plan was made no longer counts as short.
-    for app in apps {
-      let ready = app.replicas.count { counts($0, of: app) && isSettled($0, of: app, at: now) }
-      if ready > outlooks[app.id]?.ready ?? .max { outlooks[app.id]?.ready = ready }
+    for workload in listing.workloads {
+      if let failure = workload.lastFailure {
+        failures[workload.id, default: []].insert(failure.task)
+      }
+      // A workload that has recovered since the plan was made no longer counts as short.
+      let ready = readyCount(workload)
+      if ready > outlooks[workload.id]?.ready ?? .max { outlooks[workload.id]?.ready = ready }
     }
   }
 
-  /// Reserves all of the agent's apps for it, or none of them.
-  package mutating func claim(_ agent: Departure, _ apps: [MarathonApp]) -> Verdict {
-    let wanted = apps.filter { $0.instances > 1 && agent.concerns($0) }
-    let waits = wanted.compactMap { app -> Wait? in
-      guard let other = claims[app.id], other != agent else { return nil }
-      return Wait(app: app.id, text: "\(other.node) goes first", prospect: .agent)
+  /// Stops protecting the workloads, and returns those that were still protected.
+  package mutating func giveUp(_ waits: [Wait]) -> [Wait] {
+    waits.filter { wait in
+      guard outlooks[wait.workload]?.isGivenUp == false else { return false }
+      outlooks[wait.workload]?.isGivenUp = true
+      return true
     }
-    for app in wanted where waits.isEmpty { claims[app.id] = agent }
+  }
+
+  /// Reserves all of the agent's workloads for it, or none of them.
+  package mutating func claim(_ agent: Departure, _ workloads: [Workload]) -> Verdict {
+    let wanted = workloads.filter { $0.minimum > 0 && agent.concerns($0) }
+    let waits = wanted.compactMap { workload -> Wait? in
+      guard let other = claims[workload.id], other != agent else { return nil }
+      return Wait(workload: workload.id, text: "\(other.node) goes first", prospect: .agent)
+    }
+    for workload in wanted where waits.isEmpty { claims[workload.id] = agent }
     return Verdict(waits: waits)
   }
 
-  /// Gives up the agent's replicas that their apps can spare. It is empty once nothing is awaited.
-  package mutating func evict(
-    _ agent: Departure, isClosed: Bool, _ apps: [MarathonApp], at now: Int64
-  ) -> Verdict {
-    var verdict = Verdict()
-    for app in apps where agent.concerns(app) || tolls[app.id]?[agent.address] != nil {
-      evict(app, from: agent, isClosed: isClosed, at: now, &verdict)
+  /// Makes the promise to a workload that the plan did not see on the agent.
+  mutating func adopt(_ workload: Workload, on agent: Departure) {
+    guard outlooks[workload.id] == nil,
+      var outlook = WorkloadOutlook(
+        workload, [agent.address: agent], allowsDowntime: allowsDowntime)
+    else { return }
+    if let gap = outlook.gap {
+      unannounced[agent.address, default: []].append("\(workload.id), which the plan lacks, \(gap)")
     }
-    return verdict
+    outlook.ready = readyCount(workload)
+    outlooks[workload.id] = outlook
   }
 
-  private mutating func evict(
-    _ app: MarathonApp, from agent: Departure, isClosed: Bool, at now: Int64,
-    _ verdict: inout Verdict
-  ) {
-    let own = app.replicas.filter { agent.ends($0, of: app) }
-    var toll = tolls[app.id]?[agent.address] ?? Toll(kills: own.count + Self.repeatedKills)
-    defer { tolls[app.id, default: [:]][agent.address] = toll }
-    if outlooks[app.id] == nil {
-      outlooks[app.id] = AppOutlook(app, [agent.address: agent], allowsDowntime: allowsDowntime)
-      if let gap = outlooks[app.id]?.gap {
-        unannounced[agent.address, default: []].append("\(app.id), which the plan lacks, \(gap)")
-      }
-    }
-    // Killing a replica that is about to be ready would make the app look short from the start,
-    // and so cost it the promise to stay up.
-    if toll.lastKill < 0, toll.stranded == 0,
-      outlooks[app.id].map({ (1...max(1, app.minimum)).contains($0.ready) }) == true,
-      app.instances > 1, !agent.isLast,
-      own.contains(where: { isStarting($0, of: app, at: now) && isRecent($0, at: now) })
-    {
-      return verdict.waits.append(wait(for: app, isStarting: true, away: nil, at: now))
-    }
-    let isImmobile = app.isResident || agent.isLast
-    for replica in own.filter({ $0.condition != .ready }) + own.filter({ $0.condition == .ready }) {
-      if givenUp[replica.launch] == nil {
-        if let wait = objection(to: replica, of: app, on: agent, &toll, at: now) {
-          return verdict.waits.append(wait)
-        }
-        let stays =
-          toll.kills == 0 || isImmobile && !isClosed || app.isResident && agent.erasesVolumes
-        givenUp[replica.launch] = .some(stays ? nil : Int64.min / 2)
-        if isImmobile || stays { toll.stranded += 1 }
-        if !stays { (toll.kills, toll.lastKill) = (toll.kills - 1, now) }
-        toll.waitingSince = nil
-        lastAgents[app.id] = agent.address
-        verdict.hasProgressed = true
-      }
-      guard case let killed?? = givenUp[replica.launch] else { continue }
-      if now - killed >= Self.resendInterval {
-        givenUp[replica.launch] = now
-        verdict.kills.append(app.killPath(of: replica))
-      }
-      verdict.waits.append(Wait(app: app.id, text: "a replica is stopping", prospect: .replica))
-    }
-    if !isClosed, isLaunching(app), now - toll.lastKill < Self.resendInterval {
-      verdict.waits.append(Wait(app: app.id, text: "a replica is moving", prospect: .replica))
-    }
+  func counts(_ member: Workload.Member) -> Bool {
+    givenUp[member.launch] == nil && member.address.map(emptied.contains) != true
   }
 
-  private func objection(
-    to replica: MarathonApp.Replica, of app: MarathonApp, on agent: Departure, _ toll: inout Toll,
-    at now: Int64
-  ) -> Wait? {
-    let others = app.replicas.filter { $0.launch != replica.launch && counts($0, of: app) }
-    let ready = others.count { isSettled($0, of: app, at: now) }
-    guard replica.condition != .failing, ready < app.minimum, let outlook = outlooks[app.id] else {
-      return nil
-    }
-    if agent.isLast, outlook.floor == 0 { return nil }
-    // The plan may have announced less than the minimum. Even then, a replica that is on its way is
-    // awaited, and only those are excused that cannot move or were missing from the start.
-    let stranded =
-      toll.stranded + outlook.unasked
-      + tolls[app.id, default: [:]].filter { $0.key != agent.address && !agent.returns }
-      .map(\.value.stranded).reduce(0, +)
-    let required = max(outlook.floor, min(app.minimum, outlook.ready - 1) - stranded)
-    let since = toll.waitingSince ?? now
-    toll.waitingSince = since
-    let starting = others.filter { isStarting($0, of: app, at: now) }
-    // Marathon queues a replacement only once the killed replica has ended.
-    let isReplacing =
-      !app.isResident && !agent.isLast
-      && (now - toll.lastKill < Self.resendInterval
-        || app.replicas.contains { agent.ends($0, of: app) && (givenUp[$0.launch] ?? nil) != nil })
-    let isQueued = (app.queued > stranded || isReplacing) && app.waitReason == nil
-    let patience = app.readyCount > 0 ? Self.patience.some : Self.patience.none
-    let isComing =
-      now - since < patience
-      && (isQueued || starting.contains { now - (sightings[$0.launch]?.first ?? now) < patience })
-    let away = lastAgents[app.id].flatMap { active[$0] }.flatMap {
+  func readyCount(_ workload: Workload) -> Int {
+    workload.members.count { $0.isReady && counts($0) }
+  }
+
+  /// Returns the number of members that the workload had, and still wants. What a service wants is
+  /// only inferred from its tasks, so the plan's figure holds.
+  func baseline(_ workload: Workload) -> Int {
+    min(outlooks[workload.id]?.ready ?? 0, workload.kind == .service ? .max : workload.wanted)
+  }
+
+  func isFailing(_ workload: Workload) -> Bool {
+    failures[workload.id, default: []].count >= Self.failureLimit
+  }
+
+  func hasStartingMember(_ workload: Workload, at now: Int64) -> Bool {
+    !isFailing(workload) && workload.members.contains { $0.isStarting(at: now) && counts($0) }
+  }
+
+  /// Returns whether the scheduler has declined all offers since `start`, or since the wait began.
+  func isRefused(_ workload: Workload, since start: Int64, at now: Int64) -> Bool {
+    guard let queue = workload.queue, queue.reason != nil else { return false }
+    return now - max(start, queue.since ?? start) >= Self.offerTime
+  }
+
+  /// Returns the agent of this run that has taken the workload's members and has yet to return.
+  func awaitedAgent(of workload: Workload, besides agent: Departure?) -> Departure? {
+    lastAgents[workload.id].flatMap { active[$0] }.flatMap {
       $0 != agent && $0.returns && emptied.contains($0.address) ? $0 : nil
     }
-    let isOptional = ready >= required || allowsDowntime
-    if isOptional, !isComing, away == nil { return nil }
-    return wait(
-      for: app, isStarting: !starting.isEmpty || isOptional && isComing, away: away, at: now)
   }
 
-  /// Returns what is awaited before the apps that the agent has disturbed are as they were. A single
-  /// replica that has moved is not, because no later kill depends on it.
-  package func recovery(of agent: Departure, _ apps: [MarathonApp], at now: Int64) -> Verdict {
-    let waits = apps.compactMap { app -> Wait? in
-      guard lastAgents[app.id] == agent.address, app.instances > 1 || app.isResident,
-        let outlook = outlooks[app.id]
-      else { return nil }
-      let replicas = app.replicas.filter { counts($0, of: app) }
-      let ready = replicas.count {
-        app.instances > 1 ? isSettled($0, of: app, at: now) : $0.condition == .ready
-      }
-      guard ready < min(outlook.ready, app.instances) else { return nil }
-      let away = active.values.filter { $0 != agent && emptied.contains($0.address) }
-      return wait(
-        for: app, isStarting: replicas.contains { isStarting($0, of: app, at: now) },
-        away: away.min { $0.node < $1.node }, at: now)
-    }
-    return Verdict(waits: waits)
-  }
-
-  private func wait(for app: MarathonApp, isStarting: Bool, away: Departure?, at now: Int64) -> Wait
+  func wait(for workload: Workload, away: Departure? = nil, isComing: Bool = false, at now: Int64)
+    -> Wait
   {
-    let ready = app.replicas.count { counts($0, of: app) && isSettled($0, of: app, at: now) }
+    let isStarting = isComing || hasStartingMember(workload, at: now)
+    let members = workload.members.filter(counts)
+    let plan: String? =
+      switch workload.scheduler {
+      case .idle: nil
+      case .busy(let text): text
+      case .away: "its scheduler does not answer"
+      }
+    let failure = workload.recentFailure(at: now)
     let causes = [
       isStarting ? "waiting for another to be ready" : nil,
-      away.map { "waiting for \($0.node) to return" },
-      app.waitReason.map { "Marathon cannot launch another: \($0)" },
-      app.replicas.contains { $0.condition == .failing && counts($0, of: app) }
-        ? "one fails its health check" : nil,
-      app.replicas.contains { $0.condition == .unreachable && counts($0, of: app) }
+      away.map { "waiting for \($0.node) to return" }, plan,
+      workload.queue?.reason.map { "Marathon cannot launch another: \($0)" },
+      failure.map { "its last task failed: \($0.message)" },
+      members.contains { $0.condition == .failing } ? "one fails its health check" : nil,
+      members.contains { $0.condition == .unreachable }
         ? "one is on an agent that does not respond" : nil,
     ].compactMap(\.self)
-    let fallback = isLaunching(app) ? ["Marathon has no offer of an agent for another"] : []
-    let state = "\(ready) of \(app.instances.of("replica")) ready"
+    let fallback =
+      members.contains { $0.condition == .pending }
+      ? "one does not become ready, judged by \(workload.signal)"
+      : workload.isMarathons
+        ? "Marathon has no offer of an agent for another" : "its scheduler launches no other"
+    let wanted = max(workload.wanted, baseline(workload))
+    let state = "\(readyCount(workload)) of \(wanted.of(workload.noun)) ready"
+    let isBusy = if case .busy = workload.scheduler { workload.queue == nil } else { false }
     return Wait(
-      app: app.id, text: ([state] + (causes.isEmpty ? fallback : causes)).joined(separator: "; "),
-      prospect: away != nil ? .agent : isStarting ? .replica : .none)
+      workload: workload.id,
+      text: ([state] + (causes.isEmpty ? [fallback] : causes)).joined(separator: "; "),
+      prospect: away != nil ? .agent : isStarting || isBusy ? .member : .none,
+      isOptional: outlooks[workload.id]?.isGivenUp ?? true)
   }
-
-  // MARK: replicas
-
-  private func counts(_ replica: MarathonApp.Replica, of app: MarathonApp) -> Bool {
-    givenUp[replica.launch] == nil && replica.address.map(emptied.contains) != true
-  }
-
-  private func isSettled(_ replica: MarathonApp.Replica, of app: MarathonApp, at now: Int64) -> Bool
-  {
-    replica.condition == .ready
-      && (app.hasHealthChecks
-        || now - (sightings[replica.launch]?.readySince ?? now) >= Self.settlingTime)
-  }
-
-  private func isStarting(_ replica: MarathonApp.Replica, of app: MarathonApp, at now: Int64)
-    -> Bool
-  {
-    [.pending, .ready].contains(replica.condition) && !isSettled(replica, of: app, at: now)
-  }
-
-  private func isRecent(_ replica: MarathonApp.Replica, at now: Int64) -> Bool {
-    now - (sightings[replica.launch]?.first ?? now) < Self.patience.some
-  }
-
-  private func isLaunching(_ app: MarathonApp) -> Bool { app.queued > 0 && app.waitReason == nil }
 }

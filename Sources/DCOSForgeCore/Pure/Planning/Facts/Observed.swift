@@ -52,8 +52,8 @@ package struct ObservedCluster: Sendable {
   package var agents: [NodeName: AgentStateReport] = [:]
   /// The Mesos leader's list of agents, fetched only where volumes may be lost.
   package var listedAgents: AgentsReport?
-  /// The apps on the agents whose tasks the plan ends, or nil if Marathon was not asked.
-  package var apps: Result<[MarathonApp], ForgeError>?
+  /// The workloads that the plan may disturb or wake, or nil if Marathon was not asked.
+  package var workloads: Result<WorkloadListing, ForgeError>?
   /// The operator's programs that still run, read only on the plan's ``Plan/interruptedNodes``.
   package var runningPrograms: [NodeName: [OperatorProgram]] = [:]
   /// The time of the reading, in seconds since 1970.

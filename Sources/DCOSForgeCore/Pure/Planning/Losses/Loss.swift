@@ -33,8 +33,10 @@ package struct Loss: Hashable, Sendable {
     /// The node's agent ID in Mesos.
     case agent
     case tasks
-    /// The service of a Marathon app or pod, by its path.
+    /// The service of a workload, by its ID.
     case app(String)
+    /// Marathon's API.
+    case marathon
     case services
     /// The access of machines that are not nodes, or of the one with this address.
     case access(IPRange?)
@@ -62,6 +64,7 @@ package struct Loss: Hashable, Sendable {
       case .agent: "agent"
       case .tasks: "tasks"
       case .app(let id): "app \(id)"
+      case .marathon: "marathon"
       case .services: "services"
       case .access(let source): "access" + (source.map { " \($0)" } ?? "")
       case .key(let fingerprint): "key \(fingerprint)"
@@ -121,6 +124,13 @@ package struct Loss: Hashable, Sendable {
     default: key.kind == .erase || key.kind == .markGone
     }
   }
+
+  /// Whether users find something down, as opposed to a routine interruption that they do not see.
+  package var isOutage: Bool {
+    if case .app = key.object { true } else { key.object == .marathon }
+  }
+
+  var endsTasks: Bool { key.object == .tasks || key.object == .containers }
 
   package var erasedDisk: VolumeID? {
     if case .disk(let volume) = key.object, key.kind == .erase { volume } else { nil }

@@ -175,10 +175,7 @@ extension AgentStateReport {
 
 extension Loss {
   static func tasks(on node: NodeName, _ agent: AgentStateReport?) -> Loss {
-    var detail = agent.map { $0.taskList ?? "any tasks that start; none runs now" }
-    if let others = agent?.otherTasks, !others.isEmpty {
-      detail? += "; not Marathon's, so ended without asking: \(others.sorted().brief)"
-    }
+    let detail = agent.map { $0.taskList ?? "any tasks that start; none runs now" }
     return Loss(.interrupt, .tasks, of: node, detail ?? "any tasks that run")
   }
 

@@ -21,6 +21,8 @@ package struct Problem: Hashable, Sendable {
     case machineMissing = "machine-missing"
     case wipeUnfinished = "wipe-unfinished"
     case volumeMissing = "volume-missing"
+    /// An app or pod that waits for a persistent volume that no agent has.
+    case persistentVolumeLost = "persistent-volume-lost"
     /// An installation of DC/OS that was interrupted, or is for another role.
     case halfInstalled = "half-installed"
     /// A VM that runs with an address other than the one in the cluster file.

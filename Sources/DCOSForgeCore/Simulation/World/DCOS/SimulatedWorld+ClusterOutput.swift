@@ -59,6 +59,7 @@ extension SimulatedWorld {
     case .quota, .weights:
       return api(through: node) { _ in (200, #"{"get_weights":{}}"#) }
     case .deployments: return deployments(url, node)
+    case .jobRuns: return jobListing(url, node)
     case .apps, .pods, .groups, .jobs: return definitions(kind, url, node)
     case .agent: return agent(url, node)
     case .marathon:
@@ -105,7 +106,7 @@ extension SimulatedWorld {
       isEmptied(address) || marathon.idleAgents.contains(address)
       ? "" : #"{"id":"task-\#(node.taskNumber)-of-\#(node.name)","state":"TASK_RUNNING"}"#
     let replicas = marathon.replicated.flatMap { name, app in
-      app.replicas.filter { $0.address == address && runs($0) }.map {
+      app.replicas.filter { $0.address == address && runs($0) && !hasFinished($0, of: app) }.map {
         #"{"id":"\#(name).\#($0.launch)","name":"\#(name)","state":"TASK_RUNNING"}"#
       }
     }.sorted()
@@ -130,17 +131,20 @@ extension SimulatedWorld {
 
   private func summary(_ leader: IPv4Address) -> String {
     let agents = ensemble.registered.map { address in
-      #"{"id":"\#(agentID(address))","hostname":"\#(address)","#
-        + #""pid":"slave(1)@\#(address):5051","active":true,"attributes":{}}"#
+      let isActive = !ensemble.drained.contains(address)
+      return #"{"id":"\#(agentID(address))","hostname":"\#(address)","#
+        + #""pid":"slave(1)@\#(address):5051","active":\#(isActive),"attributes":{}}"#
     }
     let isReplaced = faults.contains(.schedulerReplaced)
     let isAway = isReplaced || faults.contains(.schedulerDisconnected)
     let names = ["marathon", "metronome"] + (isReplaced ? ["marathon"] : [])
-    let services = names.enumerated().map { index, name in
-      #"{"id":"M-\#(leader)-000\#(index)","name":"\#(name)","hostname":"\#(leader)","#
-        + #""active":\#(index > 0 || !isAway),"#
-        + #""used_resources":{"cpus":0,"mem":0,"disk":0},"TASK_RUNNING":0}"#
-    }
+    let services =
+      names.enumerated().map { index, name in
+        #"{"id":"M-\#(leader)-000\#(index)","name":"\#(name)","hostname":"\#(leader)","#
+          + #""active":\#(index > 0 || !isAway),"#
+          + #""used_resources":{"cpus":0,"mem":0,"disk":0},"#
+          + #""TASK_RUNNING":\#(name == "metronome" ? runningJobCount : 0)}"#
+      } + otherFrameworks
     return
       #"{"hostname":"\#(leader)","cluster":"simulated","#
       + #""slaves":[\#(agents.joined(separator: ","))],"#

@@ -15,7 +15,7 @@ struct SimulatedMarathon: Sendable {
   }
 
   var apps: [String: App] = [:]
-  /// The apps and pods whose replicas are simulated, by name.
+  /// The workloads whose replicas are simulated, by name.
   var replicated: [String: SimulatedApp] = [:]
   var launchCount = 0
   /// The apps that have a persistent volume, by name.
@@ -30,7 +30,7 @@ struct SimulatedMarathon: Sendable {
   /// The HTTP status codes with which the next requests fail, in order.
   var errors: [Int] = []
   var fullAgents: Set<IPv4Address> = []
-  /// The agents without the task of another framework that every other agent runs.
+  /// The agents without the task that every other agent runs, and that only the agent knows.
   var idleAgents: Set<IPv4Address> = []
   /// The agents whose CPUs are all reserved for the role `kafka`.
   var reservedAgents: Set<IPv4Address> = []

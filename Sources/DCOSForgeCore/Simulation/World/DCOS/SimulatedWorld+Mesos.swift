@@ -222,7 +222,11 @@ extension SimulatedWorld {
   /// Ends the drain, or retries later if a disconnected scheduler cannot acknowledge the kills.
   mutating func endDrain(_ agent: IPv4Address) {
     guard ensemble.draining.contains(agent) else { return }
-    guard !faults.contains(.schedulerDisconnected), !faults.contains(.schedulerReplaced) else {
+    let isUnheard = marathon.replicated.values.contains { app in
+      !hasScheduler(app) && app.replicas.contains { $0.address == agent }
+    }
+    guard !faults.contains(.schedulerDisconnected), !faults.contains(.schedulerReplaced), !isUnheard
+    else {
       schedule(.drainEnds(agent), after: .seconds(5))
       return
     }

@@ -23,7 +23,7 @@ package struct AgentCapacity: Hashable, Sendable {
   init(_ slave: MesosSummary.Slave) {
     id = slave.id
     ip = slave.address
-    isActive = slave.active ?? false
+    isActive = slave.isActive
     cpus = Amount(total: slave.resources?.cpus, used: slave.used?.cpus)
     memory = Amount(total: slave.resources?.memory, used: slave.used?.memory)
     disk = Amount(total: slave.resources?.disk, used: slave.used?.disk)

@@ -17,6 +17,8 @@ struct MesosSummary {
     var domain: FaultDomain?
     var resources, used: MesosResources?
 
+    var isActive: Bool { active ?? false }
+
     /// The address in a libprocess PID such as `slave(1)@10.1.1.13:5051`, or else the host name.
     var address: String {
       guard let pid, let at = pid.lastIndex(of: "@"), let colon = pid.lastIndex(of: ":"), at < colon

@@ -7,10 +7,11 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
   case services
   case marathon
   case deployments
-  /// The state of Marathon's apps and pods, and of its launch queue.
-  case apps
-  /// The app, pod, group and job definitions of Marathon and Metronome, encoded in Base64.
+  /// The state of Marathon's apps and pods, with Mesos's summary of agents and frameworks.
   case workloads
+  case jobs
+  /// The app, pod, group and job definitions of Marathon and Metronome, encoded in Base64.
+  case definitions
   /// The quotas, weights and maintenance schedule in Mesos's registry.
   case settings
   case maintenance
@@ -29,7 +30,7 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
       case marathon
       case deployments
       case apps, pods, groups, jobs
-      case appStatus = "app-status", podStatus = "pod-status", queue
+      case appStatus = "app-status", podStatus = "pod-status", queue, jobRuns = "job-runs"
       case quota, weights, maintenance
       case agent
     }
@@ -50,19 +51,24 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
     }
     let master = call(.master, "GET_MASTER")
     let maintenance = call(.maintenance, "GET_MAINTENANCE_SCHEDULE")
+    let deployments = Request(kind: .deployments, port: 8080, path: "/v2/deployments")
     return switch self {
     case .nodes:
       [summary, master, Request(kind: .hosts, port: 8123, path: "/v1/hosts/master.mesos")]
     case .services: [summary, master]
     case .marathon: [Request(kind: .marathon, port: 8080, path: "/v2/info")]
-    case .deployments: [Request(kind: .deployments, port: 8080, path: "/v2/deployments")]
-    case .apps:
-      [
-        Request(kind: .appStatus, port: 8080, path: "/v2/apps?embed=apps.tasks"),
-        Request(kind: .podStatus, port: 8080, path: "/v2/pods/::status"),
-        Request(kind: .queue, port: 8080, path: "/v2/queue"),
-      ]
+    case .deployments: [deployments]
+    case .jobs:
+      [Request(kind: .jobRuns, port: 9000, path: "/v1/jobs?embed=activeRuns&embed=historySummary")]
     case .workloads:
+      [
+        Request(
+          kind: .appStatus, port: 8080, path: "/v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure"
+        ),
+        Request(kind: .podStatus, port: 8080, path: "/v2/pods/::status"),
+        Request(kind: .queue, port: 8080, path: "/v2/queue"), deployments, summary, master,
+      ]
+    case .definitions:
       [
         Request(kind: .apps, port: 8080, path: "/v2/apps"),
         Request(kind: .pods, port: 8080, path: "/v2/pods"),
@@ -79,8 +85,9 @@ package enum ClusterQuery: String, CaseIterable, Sendable {
   var services: String {
     switch self {
     case .nodes, .services, .settings, .maintenance: "Mesos"
-    case .marathon, .deployments, .apps: "Marathon"
-    case .workloads: "Marathon and Metronome"
+    case .marathon, .deployments, .workloads: "Marathon"
+    case .jobs: "Metronome"
+    case .definitions: "Marathon and Metronome"
     case .agentState: "the Mesos agent"
     }
   }

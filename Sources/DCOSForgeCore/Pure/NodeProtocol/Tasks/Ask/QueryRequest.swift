@@ -9,7 +9,7 @@ package protocol QueryReport: Sendable {
 
 /// A query of the cluster's HTTP APIs at one node's address.
 package struct QueryRequest<Report: QueryReport>: NodeTask {
-  package static var name: String { Report.query == .workloads ? "ask-workloads" : "ask" }
+  package static var name: String { Report.query == .definitions ? "ask-definitions" : "ask" }
   package var action: String { "querying " + Report.query.services }
 
   package let address: IPv4Address
@@ -18,8 +18,8 @@ package struct QueryRequest<Report: QueryReport>: NodeTask {
 
   package var outputLimit: Int {
     switch Report.query {
-    case .workloads: Workloads.byteLimit / 3 * 4 + NodeReport.smallLimit
-    case .apps: NodeReport.listingLimit
+    case .definitions: Definitions.byteLimit / 3 * 4 + NodeReport.smallLimit
+    case .workloads: NodeReport.listingLimit
     default: NodeReport.largeLimit
     }
   }
@@ -29,7 +29,7 @@ package struct QueryRequest<Report: QueryReport>: NodeTask {
     return [
       "names": requests.map(\.kind.rawValue), "bodies": requests.map(\.body),
       "urls": requests.map { "http://\(address):\($0.port)\($0.path)" },
-      "room": Workloads.byteLimit,
+      "room": Definitions.byteLimit,
     ]
   }
 

@@ -34,9 +34,8 @@ package struct AgentStateReport: Hashable, QueryReport {
 
   private struct Answer: Decodable {
     struct Framework: Decodable {
-      enum CodingKeys: String, CodingKey { case name, executors, ended = "completed_executors" }
+      enum CodingKeys: String, CodingKey { case executors, ended = "completed_executors" }
 
-      var name: String?
       var executors: [Executor]?
       var ended: [Executor]?
     }
@@ -86,8 +85,8 @@ package struct AgentStateReport: Hashable, QueryReport {
   package var running: Set<String> = []
   /// The name of each running task, or its ID if it has none.
   package var runningNames: [String] = []
-  /// The running tasks of frameworks other than DC/OS's Marathon, as `NAME of FRAMEWORK`.
-  package var otherTasks: [String] = []
+  /// The IDs of the tasks that are being killed.
+  package var stopping: Set<String> = []
   /// The IDs of tasks that finished successfully or that their framework killed.
   package var finished: Set<String> = []
   package var volumes: Set<PersistentVolume> = []
@@ -118,15 +117,17 @@ package struct AgentStateReport: Hashable, QueryReport {
       let amounts = reserved.filter { $0.name == name }.compactMap(\.scalar?.value)
       if let total, !amounts.isEmpty { unreserved[part] = total - amounts.reduce(0, +) }
     }
+    // The tasks of a framework that was torn down keep their last state.
+    let live = Set(
+      answer.frameworks.flatMap { $0.executors ?? [] }.flatMap { $0.tasks ?? [] }.map(\.id))
     for framework in answer.frameworks + (answer.ended ?? []) {
       let executors = (framework.executors ?? []) + (framework.ended ?? [])
       for task in executors.flatMap({ ($0.tasks ?? []) + ($0.ended ?? []) }) {
         switch task.state {
-        case "TASK_RUNNING" where !TrialRequest.owns(task: task.id):
+        case "TASK_RUNNING" where live.contains(task.id) && !TrialRequest.owns(task: task.id):
           running.insert(task.id)
           runningNames.append(task.name ?? task.id)
-          guard let owner = framework.name, owner != "marathon" else { continue }
-          otherTasks.append("\(task.name ?? task.id) of \(owner)".shortened(to: 120).escaped)
+        case "TASK_KILLING" where live.contains(task.id): stopping.insert(task.id)
         case "TASK_FINISHED", "TASK_KILLED": finished.insert(task.id)
         default: break
         }

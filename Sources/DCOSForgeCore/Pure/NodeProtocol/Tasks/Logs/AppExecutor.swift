@@ -1,6 +1,6 @@
 package import ForgeModel
 
-/// A Mesos executor with the tasks of one instance of an app or pod, from its agent's `/state`.
+/// A Mesos executor with the tasks of one member of a workload, from its agent's `/state`.
 package struct AppExecutor: Hashable, Sendable {
   package struct Task: Hashable, Sendable {
     package var id: String
@@ -29,8 +29,9 @@ package struct ExecutorsReport: QueryReport {
   }
 
   private struct Framework: Decodable {
-    enum CodingKeys: String, CodingKey { case executors, ended = "completed_executors" }
+    enum CodingKeys: String, CodingKey { case name, executors, ended = "completed_executors" }
 
+    var name: String?
     var executors, ended: [Executor]?
   }
 
@@ -47,6 +48,7 @@ package struct ExecutorsReport: QueryReport {
     }
 
     var id: String
+    var name: String?
     var state: String
     var statuses: [Status]?
   }
@@ -59,30 +61,43 @@ package struct ExecutorsReport: QueryReport {
     state = try report.answer(to: .agent).answer(State.self, from: "the Mesos agent", on: node)
   }
 
-  /// Returns the executors of an app, whose ID begins with `/`.
-  package func executors(of app: String) -> [AppExecutor] {
+  /// Returns the executors of the app, pod, job or framework with this name, which begins with `/`.
+  package func executors(of path: String) -> [AppExecutor] {
     // A task's ID is the app's with `_` for `/`, a dot and a UUID, which newer releases and pods
     // surround with more words (`Task.Id` in Marathon). An app's ID may have dots itself.
-    let prefix = app.dropFirst().replacing("/", with: "_") + "."
+    let name = String(path.dropFirst())
+    let prefix = name.replacing("/", with: "_") + "."
     let rest = /(?:instance-|marathon-)?([0-9a-f]{8})-[-0-9a-f]{27}(?:\._app)?(\..*)?/
-    func own(_ tasks: [MesosTask]?) -> [AppExecutor.Task] {
-      (tasks ?? []).compactMap { task in
-        guard task.id.hasPrefix(prefix),
-          let match = task.id.dropFirst(prefix.count).wholeMatch(of: rest)
-        else { return nil }
-        return .init(id: task.id, shortID: "\(match.1)\(match.2 ?? "")", state: task.state)
+    func shortID(of task: MesosTask, in framework: String?) -> String? {
+      guard framework != FrameworkTasks.metronome else {
+        let run = task.id.prefix { $0 != "." }.split(separator: "_").last
+        return FrameworkTasks.job(task.id) == name ? run.map(String.init) : nil
+      }
+      // The SDK names a task after its kind of pod, which `services` shows after a slash.
+      if let service = framework?.trimmingPrefix("/"), let own = task.name {
+        let pod = name.dropFirst(service.count + 1)
+        if name == service || name == "\(service)/\(pod)" && own.hasPrefix("\(pod)-") { return own }
+      }
+      guard task.id.hasPrefix(prefix) else { return nil }
+      return task.id.dropFirst(prefix.count).wholeMatch(of: rest).map { "\($0.1)\($0.2 ?? "")" }
+    }
+    var found: [AppExecutor] = []
+    for framework in state.frameworks + (state.ended ?? []) {
+      func own(_ tasks: [MesosTask]?) -> [AppExecutor.Task] {
+        (tasks ?? []).compactMap { task in
+          guard let short = shortID(of: task, in: framework.name) else { return nil }
+          return AppExecutor.Task(id: task.id, shortID: short, state: task.state)
+        }
+      }
+      for executor in (framework.ended ?? []) + (framework.executors ?? []) {
+        let live = own(executor.tasks)
+        let tasks = own(executor.ended) + live
+        guard let directory = executor.directory, !tasks.isEmpty else { continue }
+        let times = (executor.ended ?? []).compactMap { $0.statuses?.last?.timestamp }
+        let ended: Double? = live.isEmpty ? times.max() ?? 0 : nil
+        found.append(AppExecutor(directory: directory, tasks: tasks, ended: ended))
       }
     }
-    let executors = (state.frameworks + (state.ended ?? [])).flatMap {
-      ($0.ended ?? []) + ($0.executors ?? [])
-    }
-    return executors.compactMap { executor in
-      let live = own(executor.tasks)
-      let tasks = own(executor.ended) + live
-      guard let directory = executor.directory, !tasks.isEmpty else { return nil }
-      let times = (executor.ended ?? []).compactMap { $0.statuses?.last?.timestamp }
-      return AppExecutor(
-        directory: directory, tasks: tasks, ended: live.isEmpty ? times.max() ?? 0 : nil)
-    }
+    return found
   }
 }

@@ -47,6 +47,9 @@ package struct AgentsReport: Hashable, Sendable {
     package var canDrain = false
     /// The sorted attributes, each as `NAME:VALUE`.
     package var attributes: [String] = []
+    /// The region and the zone, by their names in Marathon's constraints.
+    package var faultDomain: [String: String] = [:]
+    package var supply = Supply()
     package var volumes: Set<PersistentVolume> = []
     /// The agent's `MESOS_HOSTNAME`, or nil if that equals its address.
     package var customHostname: String?
@@ -107,7 +110,7 @@ package struct AgentsReport: Hashable, Sendable {
     struct Slave: Decodable {
       struct Drain: Decodable { var state: String? }
       enum CodingKeys: String, CodingKey {
-        case id, pid, hostname, attributes, active, deactivated, resources, capabilities
+        case id, pid, hostname, attributes, active, deactivated, resources, capabilities, domain
         case registered = "registered_time"
         case reregistered = "reregistered_time"
         case drain = "drain_info"
@@ -120,6 +123,7 @@ package struct AgentsReport: Hashable, Sendable {
       var pid: String?
       var hostname: String
       var attributes: [String: JSONValue]?
+      var domain: MesosSummary.FaultDomain?
       var active: Bool
       var registered: Double?
       var reregistered: Double?
@@ -190,6 +194,9 @@ package struct AgentsReport: Hashable, Sendable {
         default: nil
         }
       }.sorted()
+      agent.faultDomain["@region"] = slave.domain?.fault?.region?.name
+      agent.faultDomain["@zone"] = slave.domain?.fault?.zone?.name
+      agent.supply = slave.supply
       agent.volumes = slave.volumes
       agent.registrationTime = slave.reregistered ?? slave.registered
       if slave.hostname != slave.address { agent.customHostname = slave.hostname }
@@ -258,11 +265,25 @@ package struct AgentsReport: Hashable, Sendable {
 
 /// The resources that an agent offers or a service uses. An invalid amount is nil.
 struct MesosResources: Decodable {
-  private enum CodingKeys: String, CodingKey { case cpus, mem, disk }
+  private enum CodingKeys: String, CodingKey { case cpus, mem, disk, gpus, ports }
 
   var cpus: Double? = 0
   var memory: Double? = 0
   var disk: Double? = 0
+  private var gpus: Double? = 0
+  /// The ports in the form `[1025-2180, 2182-3887]`.
+  private var portRanges = ""
+
+  var amounts: [String: Double] {
+    ["cpus": cpus, "mem": memory, "disk": disk, "gpus": gpus].compactMapValues(\.self)
+  }
+
+  var ports: [ClosedRange<Int>] {
+    portRanges.split { "[], ".contains($0) }.compactMap { range in
+      let ends = range.split(separator: "-").compactMap(NodeNumbers.Port.read)
+      return ends.count == 2 && ends[0] <= ends[1] ? ends[0]...ends[1] : nil
+    }
+  }
 
   init() {}
 
@@ -271,5 +292,7 @@ struct MesosResources: Decodable {
     cpus = fields.number(NodeNumbers.Resource.self, forKey: .cpus)
     memory = fields.number(NodeNumbers.Resource.self, forKey: .mem)
     disk = fields.number(NodeNumbers.Resource.self, forKey: .disk)
+    gpus = fields.number(NodeNumbers.Resource.self, forKey: .gpus)
+    portRanges = (try? fields.decode(String.self, forKey: .ports)) ?? ""
   }
 }

@@ -28,7 +28,7 @@ package struct ResidentInstance: Hashable, Sendable {
   }
 
   fileprivate var isWellFormed: Bool {
-    MarathonApp.isPlain(id, allowing: "._-") && MarathonApp.isPlain(owner, allowing: "./-")
+    Workload.isPlain(id, allowing: "._-") && Workload.isPlain(owner, allowing: "./-")
       && owner.hasPrefix("/")
   }
 }

@@ -45,10 +45,13 @@ extension AgentsReport.Answer.Slave {
 }
 
 extension ReservedResource {
-  /// Returns whether the reservation is closed to the trial. Marathon keeps its own reservations
-  /// for the apps with persistent volumes that they were made for (`ResourceMatcher.scala`).
+  /// Whether Marathon keeps it for the app with persistent volumes that it was made for
+  /// (`ResourceMatcher.scala`).
+  var isReservedForOneApp: Bool {
+    reservations?.last?.labels?.labels?.contains { $0.key == "marathon_task_id" } == true
+  }
+
   fileprivate func excludesTrial(_ role: String) -> Bool {
-    role != TrialRequest.role
-      || reservations?.last?.labels?.labels?.contains { $0.key == "marathon_task_id" } == true
+    role != TrialRequest.role || isReservedForOneApp
   }
 }

@@ -117,13 +117,14 @@ extension StepCatalog {
     StepRow(
       .restart, .each(.nodes),
       "a node is rebooted, with its new size if it has one, and is back in the cluster",
-      commands: [.up, .restart], effects: [.drainsAgent, .bootsVM], retry: .hypervisor,
+      commands: [.up, .restart], effects: [.drainsAgent, .interruptsMarathon, .bootsVM],
+      retry: .hypervisor,
       typicalDuration: .seconds(80),
       limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 }, losses: powerOff,
       requires: [
         .everything(but: [
           .layerBuilder, .preparedLayer, .retire, .pruneFilters, .health, .trial, .eraseDisks,
-          .finishPatch,
+          .finishPatch, .workloads,
         ]), .some(.restart, of: .nodes, "restart of the previous master or batch of agents"),
       ]),
     StepRow(
@@ -135,6 +136,7 @@ extension StepCatalog {
       requires: [
         .everything(but: [
           .layerBuilder, .preparedLayer, .pruneFilters, .health, .trial, .eraseDisks, .finishPatch,
+          .workloads,
         ])
       ]),
     StepRow(
@@ -143,7 +145,7 @@ extension StepCatalog {
       commands: [.up, .wipe, .repair], retry: .node, typicalDuration: .seconds(1), limit: \.boot,
       requires: [
         .everything(but: [
-          .layerBuilder, .preparedLayer, .health, .trial, .eraseDisks, .finishPatch,
+          .layerBuilder, .preparedLayer, .health, .trial, .eraseDisks, .finishPatch, .workloads,
         ])
       ]),
   ]

@@ -53,7 +53,8 @@ extension StepCatalog {
     StepRow(
       .remove, .each(.nodes),
       "a wiped node's old VM is gone; its disks stay, unless the losses say so",
-      commands: [.up, .wipe, .repair], effects: [.leavesAgentOut], lane: .machines,
+      commands: [.up, .wipe, .repair], effects: [.leavesAgentOut, .interruptsMarathon],
+      lane: .machines,
       retry: .hypervisor, typicalDuration: .seconds(1), limit: { _ in .seconds(60) },
       losses: [.erase, .detach, .markGone, .powerOff, .interrupt],
       requires: [
@@ -102,7 +103,8 @@ extension StepCatalog {
       inputs: [.checksums]),
     StepRow(
       .stop, .each(.nodes), "a VM is shut down", commands: [.repair, .stop, .snapshot],
-      effects: [.leavesAgentOut, .bootsVM], retry: .hypervisor, typicalDuration: .seconds(10),
+      effects: [.leavesAgentOut, .interruptsMarathon, .bootsVM], retry: .hypervisor,
+      typicalDuration: .seconds(10),
       limit: { _ in LimitSpec.powerOff + .seconds(60) }, losses: powerOff,
       requires: [
         .step(.drain), .some(.stop, of: .nodes, "stop of the agents, then followers, then leader"),

@@ -17,7 +17,8 @@ extension StepCatalog {
       inputs: [.checksums]),
     StepRow(
       .upgradeMasters, .once, "DC/OS on the masters is upgraded, one at a time",
-      commands: [.up, .wipe], retry: .install, typicalDuration: .seconds(220),
+      commands: [.up, .wipe], effects: [.interruptsMarathon], retry: .install,
+      typicalDuration: .seconds(220),
       limit: { $0.install + $0.quorum }, losses: [.interrupt, .erase],
       requires: [
         .step(.backup), .all(.fetchPackages, of: .members), .all(.installMaster, of: .masters),
@@ -32,6 +33,7 @@ extension StepCatalog {
     StepRow(
       .stopServices, .each(.masters),
       "the master's services are stopped, and stay so across a reboot", commands: [.restore],
+      effects: [.interruptsMarathon],
       retry: .install, typicalDuration: .seconds(10), limit: \.install, losses: [.interrupt],
       requires: [.all(.stageBackup, of: .masters)]),
     StepRow(
@@ -55,6 +57,7 @@ extension StepCatalog {
     StepRow(
       .resyncZooKeeper, .each(.masters),
       "a master's corrupt ZooKeeper data are replaced by those of the others", commands: [.repair],
+      effects: [.interruptsMarathon],
       retry: .node, typicalDuration: .seconds(10), limit: \.quorum, losses: [.detach, .interrupt],
       requires: [.step(.stepClock)]),
     StepRow(

@@ -3,25 +3,25 @@ import ForgeSupport
 import FoundationEssentials
 
 /// The app, pod, group and job definitions stored in Marathon and Metronome.
-package struct Workloads: Hashable, QueryReport {
-  package static let query = ClusterQuery.workloads
+package struct Definitions: Hashable, QueryReport {
+  package static let query = ClusterQuery.definitions
 
   /// The maximum size of all definitions. It allows for 10,000 apps of 6 kB, which is three times
   /// the size of Marathon's largest example app.
   static let byteLimit = 64_000_000
 
   /// The definitions, sorted by kind and then by ID.
-  package private(set) var definitions: [Workload] = []
-  package private(set) var failures: [Workload.Kind: String] = [:]
+  package private(set) var all: [Definition] = []
+  package private(set) var failures: [Definition.Kind: String] = [:]
 
   /// Parses the bodies of GET `/v2/apps`, `/v2/pods`, `/v2/groups` and `/v1/jobs?embed=schedules`.
   package init(apps: [UInt8]?, pods: [UInt8]?, groups: [UInt8]?, jobs: [UInt8]?) {
-    let bodies: [(Workload.Kind, [UInt8]?)] = [
+    let bodies: [(Definition.Kind, [UInt8]?)] = [
       (.app, apps), (.pod, pods), (.group, groups), (.job, jobs),
     ]
     for (kind, body) in bodies {
       if let body, let list = Self.list(kind, in: body) {
-        definitions += list
+        all += list
       } else {
         // The message never quotes the body, which may contain secrets.
         failures[kind] = body == nil ? "no response" : "the response is not a valid list"
@@ -39,7 +39,7 @@ package struct Workloads: Hashable, QueryReport {
     self.init(
       apps: Self.body(of: apps), pods: Self.body(of: pods), groups: Self.body(of: groups),
       jobs: Self.body(of: jobs))
-    let readings: [Workload.Kind: HTTPResult] = [
+    let readings: [Definition.Kind: HTTPResult] = [
       .app: apps, .pod: pods, .group: groups, .job: jobs,
     ]
     for (kind, reading) in readings where !reading.isGood {
@@ -53,9 +53,9 @@ package struct Workloads: Hashable, QueryReport {
   }
 
   /// Returns sorted lines on how restoring the backup would change the apps, pods and jobs.
-  package func differences(from backup: Workloads) -> [String] {
+  package func differences(from backup: Definitions) -> [String] {
     var lines: [String] = []
-    for kind in Workload.Kind.allCases where kind != .group {
+    for kind in Definition.Kind.allCases where kind != .group {
       guard failures[kind] == nil, backup.failures[kind] == nil else {
         let side = failures[kind] == nil ? "backup" : "cluster"
         lines.append("\(kind.plural): cannot be compared: no list from the \(side)")
@@ -72,9 +72,9 @@ package struct Workloads: Hashable, QueryReport {
     return lines.sorted()
   }
 
-  private func contents(of kind: Workload.Kind) -> [String: JSONValue] {
+  private func contents(of kind: Definition.Kind) -> [String: JSONValue] {
     var contents: [String: JSONValue] = [:]
-    for one in definitions where one.kind == kind { contents[one.id] = one.content }
+    for one in all where one.kind == kind { contents[one.id] = one.content }
     return contents
   }
 
@@ -84,7 +84,7 @@ package struct Workloads: Hashable, QueryReport {
   }
 
   /// Parses a body, or returns nil unless all IDs are unique, so that nothing is silently dropped.
-  private static func list(_ kind: Workload.Kind, in body: [UInt8]) -> [Workload]? {
+  private static func list(_ kind: Definition.Kind, in body: [UInt8]) -> [Definition]? {
     guard let root = ReportText.decodeLarge(JSONValue.self, from: body) else { return nil }
     let items: [JSONValue]? =
       switch kind {
@@ -94,7 +94,7 @@ package struct Workloads: Hashable, QueryReport {
       case .group: root["id"] == nil ? nil : subgroups(of: root)
       }
     guard let items else { return nil }
-    let list = items.compactMap { Workload(kind, response: $0) }
+    let list = items.compactMap { Definition(kind, response: $0) }
     guard Set(list.map(\.id)).count == items.count else { return nil }
     return list.filter { !$0.isTrial }.sorted { $0.id < $1.id }
   }

@@ -8,16 +8,16 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-@Suite(.limited(.cpu)) struct WorkloadTests {
-  private let sample = WorkloadSamples.workloads()
+@Suite(.limited(.cpu)) struct DefinitionTests {
+  private let sample = DefinitionSamples.definitions()
 
   private func json(_ id: String) throws -> String {
-    let workload = try #require(sample.definitions.first(where: { $0.id == id }))
-    return try workload.content.lineJSON()
+    let definition = try #require(sample.all.first(where: { $0.id == id }))
+    return try definition.content.lineJSON()
   }
 
   @Test func exportedWorkloadDefinitionsOmitReadOnlyFields() throws {
-    let web = try #require(sample.definitions.first(where: { $0.id == "/prod/web" }))
+    let web = try #require(sample.all.first(where: { $0.id == "/prod/web" }))
     let names: [String] = web.content.members.map(\.name)
     #expect(
       names == [
@@ -44,14 +44,14 @@ import Testing
     "", "<html>", "[]", "{}", #"{"apps":[{}]}"#, #"{"apps":[{"id":"/a"},{"id":"/a"}]}"#,
   ])
   func invalidMarathonAppsResponseFailsOnlyAppsAndKeepsOtherKindsOfWorkload(_ body: String) {
-    let workloads = WorkloadSamples.workloads(apps: body)
-    #expect(Array(workloads.failures.keys) == [Workload.Kind.app])
-    #expect(workloads.definitions == sample.definitions.filter { $0.kind != .app })
+    let definitions = DefinitionSamples.definitions(apps: body)
+    #expect(Array(definitions.failures.keys) == [Definition.Kind.app])
+    #expect(definitions.all == sample.all.filter { $0.kind != .app })
   }
 
-  @Test(arguments: [Workload.Kind.app, Workload.Kind.job])
+  @Test(arguments: [Definition.Kind.app, Definition.Kind.job])
   func exportFilePathsAreUniqueAndStayInsideTheExportDirectoryForAnyWorkloadID(
-    _ kind: Workload.Kind
+    _ kind: Definition.Kind
   ) throws {
     let ids: [String] = [
       "/a/b", "/a_b", "a/b", "/A/b", "/a//b", "/a/b/", "", "/", ".", "..", "/..", "/../../x",
@@ -60,11 +60,11 @@ import Testing
     var paths: Set<String> = []
     for id in ids {
       let response = JSONValue.object([JSONValue.Member(name: "id", value: .string(id))])
-      let workload = try #require(Workload(kind, response: response))
-      let parts: [String] = workload.path.split(separator: "/").map { String($0) }
-      #expect(parts.count == 2 && parts[0] == kind.plural, "\(workload.path)")
-      #expect(!parts[1].hasPrefix(".") && parts[1].utf8.count < 230, "\(workload.path)")
-      paths.insert(workload.path.lowercased())
+      let definition = try #require(Definition(kind, response: response))
+      let parts: [String] = definition.path.split(separator: "/").map { String($0) }
+      #expect(parts.count == 2 && parts[0] == kind.plural, "\(definition.path)")
+      #expect(!parts[1].hasPrefix(".") && parts[1].utf8.count < 230, "\(definition.path)")
+      paths.insert(definition.path.lowercased())
     }
     #expect(paths.count == ids.count)
   }
@@ -89,7 +89,8 @@ import Testing
     ]
     #expect(Array(lines[3...6]) == rows)
     #expect(lines.contains("/kafka  kafka 2.3.0"))
-    let record = ExportRecord(Samples.spec, WorkloadSamples.workloads(jobs: nil), directory: "out")
+    let record = ExportRecord(
+      Samples.spec, DefinitionSamples.definitions(jobs: nil), directory: "out")
     #expect(record.files[0].goneHosts == ["downloads.mesosphere.com"])
     #expect(record.files[0].probablyGoneHosts == ["downloads.dcos.io"])
     #expect(record.files[1].goneHosts.isEmpty)
@@ -97,16 +98,16 @@ import Testing
   }
 
   @Test func comparisonWithABackupListsWorkloadsThatWouldBeRevertedRemovedOrRestored() {
-    let live = WorkloadSamples.workloads(
+    let live = DefinitionSamples.definitions(
       apps: #"{"apps":[{"id":"/web"},{"id":"/db","mem":2},{"id":"/same","tasksRunning":1}]}"#,
       jobs: "[]")
-    let backup = WorkloadSamples.workloads(
+    let backup = DefinitionSamples.definitions(
       apps: #"{"apps":[{"id":"/db","mem":1},{"id":"/same","tasksRunning":0}]}"#,
       jobs: #"[{"id":"nightly"}]"#)
     let expected = ["app /db: reverted", "app /web: removed", "job nightly: restored"]
     #expect(live.differences(from: backup) == expected)
     #expect(
-      sample.differences(from: WorkloadSamples.workloads(jobs: nil))
+      sample.differences(from: DefinitionSamples.definitions(jobs: nil))
         == ["jobs: cannot be compared: no list from the backup"])
   }
 }

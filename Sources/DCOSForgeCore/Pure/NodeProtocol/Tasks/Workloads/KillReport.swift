@@ -18,7 +18,7 @@ package struct KillReport: Hashable, TaskReport {
   }
 }
 
-/// A request to Marathon to kill the replica with this ``MarathonApp/killPath(of:)``.
+/// A request to Marathon to kill the replica with this ``Workload/killPath(of:wiping:)``.
 package struct KillRequest: NodeTask {
   package typealias Report = KillReport
   package static let name = "kill-replica"

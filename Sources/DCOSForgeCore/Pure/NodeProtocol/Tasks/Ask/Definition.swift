@@ -3,7 +3,7 @@ import ForgeModel
 package import ForgeSupport
 
 /// A Marathon or Metronome definition, in the form that the `dcos` CLI's `add` commands accept.
-package struct Workload: Hashable, Sendable {
+package struct Definition: Hashable, Sendable {
   package enum Kind: String, CaseIterable, Sendable {
     case app, pod, group, job
 
@@ -69,11 +69,20 @@ package struct Workload: Hashable, Sendable {
 
   private static let idBytes = Set("abcdefghijklmnopqrstuvwxyz0123456789./-".utf8)
 
+  /// An app's or pod's number of replicas and the persistent volumes of each, if it has any.
+  package var persistentVolumes: (replicas: Int, each: Int)? {
+    let volumes = (kind == .pod ? content["volumes"] : content["container"]?["volumes"])?.items
+    let count = volumes?.count { $0["persistent"] != nil } ?? 0
+    let replicas = kind == .pod ? content["scaling"]?["instances"] : content["instances"]
+    guard count > 0, case .integer(let number) = replicas ?? .integer(1) else { return nil }
+    return (Int(clamping: number), count)
+  }
+
   var isTrial: Bool {
     id.hasPrefix(TrialRequest.prefix) && content["labels"]?[TrialRequest.label] != nil
   }
 
-  /// The name and version of the package, if any, from which Cosmos installed the workload.
+  /// The name and version of the package, if any, from which Cosmos installed the definition.
   package var packageName: String? {
     guard let labels = content["labels"], let name = labels["DCOS_PACKAGE_NAME"]?.text else {
       return nil
