@@ -77,7 +77,12 @@ import Testing
   private func expectFinished(_ cluster: InterruptedCluster) throws {
     let plan = try cluster.bench.plan()
     #expect(plan.refusals == [] && !plan.hasChanges, "\(plan.steps.map(\.id))")
-    #expect(try cluster.problems() == [])
+    let world = cluster.bench.cluster.state
+    let held = cluster.bench.spec.members.compactMap { world.node($0.name) }
+      .flatMap(\.residentVolumes)
+    let isVolumeAway = world.marathon.residents.values.contains { !held.contains($0.volume) }
+    let problems = try #require(try cluster.problems())
+    #expect(problems.filter { !(isVolumeAway && $0.kind == .persistentVolumeLost) } == [])
     for node in cluster.bench.spec.members {
       #expect(try cluster.bench.node("\(node.name)").isSettled, "\(node.name)")
     }

@@ -131,6 +131,23 @@ import Testing
     #expect(try foreign.restore(on: cluster, force: true).status == .success)
   }
 
+  @Test(arguments: [(1, "will stay down"), (2, "will stay short"), (0, nil)])
+  mutating func planNamesAnAppOfTheBackupWhoseVolumesNoAgentHas(replicas: Int, outage: String?)
+    throws
+  {
+    let cluster = cluster()
+    if replicas == 2 {
+      _ = cluster.change { $0.startResidentApp("db", on: Samples.name("lxb001"), writing: "") }
+      let volume = try #require(cluster.state.marathon.residents["db"]?.volume)
+      backup.uuids = [try #require(PersistentVolume.uuid(in: volume))]
+    }
+    let app = #"{"id":"/db","instances":\#(replicas),"container":{"volumes":[{"persistent":{}}]}}"#
+    backup.listings["apps.json"] = Array(#"{"apps":[\#(app)]}"#.utf8)
+    let outlooks = try restore(on: cluster, force: true).plan.outlooks.filter { $0.staysDown > 0 }
+    #expect(
+      outlooks.map { $0.gap?.prefix { $0 != ":" }.description } == (outage.map { [$0] } ?? []))
+  }
+
   /// Lists the persistent volume `old` on lxb001 and the task on lxb002 in the backup.
   private mutating func listVolumesAndTasks(of cluster: SimulatedCluster) throws {
     let volume = #"{"name":"disk","disk":{"persistence":{"id":"old"}}}"#

@@ -109,6 +109,14 @@ import Testing
     #expect(allowsOverlap || most.withLock(\.self) == 1)
   }
 
+  @Test func replicaIsNotWipedWhileADeploymentHasLockedItsApp() throws {
+    try bench.deploy("web", on: [0]) { $0.check = .marathon }
+    bench.cluster.plant(.deploys(app: "/web"))
+    let report = try bench.run(drain([0]))
+    #expect(report.firstFailure?.observed.contains("waiting for its deployment to end") == true)
+    #expect(bench.fewestServing("web") == 1 && bench.closedAgents == [])
+  }
+
   @Test func replicaWithAVolumeKeepsItsGracePeriodWithoutAWipe() throws {
     try bench.deploy("db", on: [0]) {
       ($0.check, $0.startup, $0.isResident) = (.marathon, .seconds(55), true)
